@@ -162,7 +162,9 @@ class HostilePeers {
                                  .chunk = Bytes::copy_of("a part of it")};
   }
   raft::MessageBody snapshot_accepted() {
-    return raft::SnapshotAccepted{.position = any_position(), .received_bytes = any_number(1000)};
+    raft::SnapshotAccepted accepted{.position = any_position(), .received_bytes = any_number(1000)};
+    if (decisions_.coin()) accepted.gap = decisions_.coin();
+    return accepted;
   }
   raft::MessageBody request_vote() {
     return raft::RequestVote{.campaign_term = any_term(),
@@ -213,6 +215,23 @@ class HostilePeers {
                               .result = std::move(result)};
   }
 
+  raft::MessageBody heartbeat_or_ping() {
+    switch (decisions_.below(4)) {
+      case 0:
+        return raft::Heartbeat{any<raft::Round>(1), 1ms * (any_number(1000) % 60'000),
+                               any_duration()};
+      case 1:
+        return raft::HeartbeatReply{any<raft::Round>(1), any_duration(), Instant(any_duration())};
+      case 2:
+        return raft::Ping{Instant(any_duration())};
+      default:
+        return raft::Pong{
+            decisions_.coin() ? replica_.state().measurements.pinged() : Instant(any_duration()),
+            {static_cast<std::uint32_t>(any_number(1)), any_duration(), any_duration(),
+             any_duration(), decisions_.coin()}};
+    }
+  }
+
   raft::MessageBody any_body() {
     switch (decisions_.below(16)) {
       case 0:
@@ -243,6 +262,8 @@ class HostilePeers {
         return raft::NotMember{any_index()};
       case 13:
         return digest_report();
+      case 14:
+        return decisions_.coin() ? heartbeat_or_ping() : append_entries();
       default:
         return append_entries();
     }
@@ -256,6 +277,7 @@ class HostilePeers {
 Replica::Options with_snapshots() {
   Replica::Options options = tight_options();
   options.snapshot_bytes = 600;
+  options.raft.ping_interval = 100ms;
   options.raft.trailing_bytes = 100;
   options.raft.log_bytes = 4000;
   options.raft.snapshot_chunk_bytes = 300;

@@ -125,10 +125,10 @@ class ReplicaShell {
   void receive_snapshot(const raft::InstallSnapshot& part) {
     switch (decisions_.below(3)) {
       case 0:
-        inputs_.push_back(SnapshotWritten{part.file, 0});
+        inputs_.push_back(SnapshotWritten{part.file, 0, part.offset});
         break;
       case 1:
-        inputs_.push_back(SnapshotWritten{part.file, part.offset});
+        inputs_.push_back(SnapshotWritten{part.file, part.offset, part.offset});
         break;
       default:
         inputs_.push_back(SnapshotReceived{

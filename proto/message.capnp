@@ -43,6 +43,7 @@ struct Message {
       datingEchoUs @53 :UInt64;
       datingAgeUs @54 :UInt64;
       memberRecords @66 :List(Record.MemberRecord);
+      timeoutMs @76 :UInt16;
     }
     appendAccepted :group {
       matchIndex @18 :UInt64;
@@ -98,7 +99,10 @@ struct Message {
       # With the outcome shortOfDisk, which older servers understand: it is memory that is short.
       shortOfMemory @69 :Bool;
     }
-    timeoutNow @39 :Void;
+    timeoutNow :group {
+      unused @39 :Void;  # keeps the group's place in the union
+      chosen @77 :Bool;
+    }
     membershipQuery @40 :Void;
     installSnapshot :group {
       index @43 :UInt64;
@@ -112,6 +116,8 @@ struct Message {
       index @49 :UInt64;
       term @50 :UInt64;
       receivedBytes @51 :UInt64;
+      tellsGap @78 :Bool;  # whether the next field is set
+      gap @79 :Bool;
     }
     notMember :group {
       configurationIndex @41 :UInt64;
@@ -119,6 +125,28 @@ struct Message {
     digestReport :group {
       index @61 :UInt64;
       digest @62 :UInt64;
+    }
+    # The last four are sent only to a server whose hello has `takesHeartbeats`.
+    heartbeat :group {
+      round @80 :UInt64;
+      silenceUs @81 :UInt64;
+      timeoutMs @82 :UInt16;
+    }
+    heartbeatReply :group {
+      round @83 :UInt64;
+      promiseUs @84 :UInt64;
+      sentUs @85 :UInt64;
+    }
+    ping :group {
+      sentUs @86 :UInt64;
+    }
+    pong :group {
+      echoUs @87 :UInt64;
+      lagUs @88 :UInt64;
+      syncUs @89 :UInt64;
+      distanceUs @90 :UInt64;
+      priority @91 :UInt32;
+      rests @92 :Bool;
     }
   }
 }

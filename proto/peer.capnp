@@ -26,6 +26,8 @@ struct Hello {
   makesReports @11 :Bool;
   # At the start of the process, its log may have been shorter than before.
   logEndUnknown @12 :Bool;
+  # The server knows heartbeats and pings, and accepts a second connection for them.
+  takesHeartbeats @13 :Bool;
 }
 
 # Why a process is refused although its server is a member of the cluster.
@@ -41,7 +43,9 @@ interface Gate {
   # is not zero, the refusal is permanent: the configuration with this index removed the sender.
   # With `removedAt` or `start`, `welcome` identifies the server that refuses.
   # `replaced` says that the receiver's cluster is a successor of the sender's.
-  handshake @0 (hello :Hello, receiver :Text)
+  # With `forHeartbeats` this is the sender's second connection, which lasts no longer than its
+  # first.
+  handshake @0 (hello :Hello, receiver :Text, forHeartbeats :Bool)
       -> (refusal :Text, welcome :Hello, peer :Peer, removedAt :UInt64, start :StartRefusal,
           replaced :Bool);
 

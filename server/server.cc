@@ -52,8 +52,9 @@ Server::Server(const Options& options, StartUp start_up, MemoryWatch& memory, Lo
       phase_(std::move(start_up.beginning)),
       turns_(loop_.get(), [this] { return turn(); }),
       tick_timer_(loop_.get(), [this] { tick(); }),
-      // A transfer takes at most one election timeout, unless the disk or the loop is stuck.
-      shutdown_(loop_.get(), {.hand_over = 2 * options.election_timeout}, shutdown_steps()) {}
+      // A transfer takes one election timeout, or more with slow links and disks.
+      shutdown_(loop_.get(), {.hand_over = std::max<Duration>(2 * options.election_timeout, 4s)},
+                shutdown_steps()) {}
 
 Node* Server::node() const {
   const auto* member = std::get_if<AsMember>(&phase_);

@@ -147,6 +147,9 @@ std::optional<Reply> Client::try_all(const HttpRequestOut& request, Tries& tries
       attempt.target += "&wait=" + std::to_string(wait.count()) + "ms";
       timeouts.whole += wait;
       timeouts.worth_waiting = liveness_check(endpoint, request.stop);
+    } else if (request.matters() && timeouts.whole >= kTimeToAnswer && timeouts.whole < left) {
+      timeouts.worth_waiting = readiness_check(endpoint, request.stop, timeouts.whole);
+      timeouts.whole = left;
     }
     auto answer = exchange(sender_, endpoint, attempt, timeouts);
     tries.awaits_lookup |= !answer && answer.error().awaits_lookup;
@@ -192,6 +195,22 @@ std::function<bool()> Client::liveness_check(const std::string& endpoint,
     next = Clock::now() + kInterval;
     return ask(endpoint, {.target = "/livez", .stop = stop}, {options_.timeout, options_.timeout})
         .has_value();
+  };
+}
+
+// Over slow links or disks, a write takes as long at the next endpoint, and would be sent again.
+std::function<bool()> Client::readiness_check(const std::string& endpoint,
+                                              const std::stop_token& stop, Duration share) {
+  // The function is called once a second, so this is the last call within the share.
+  static constexpr Duration kLastCall = 1100ms;
+  return [this, endpoint, stop, share, end = Clock::now() + share, failed = false]() mutable {
+    const auto left = std::chrono::duration_cast<Duration>(end - Clock::now());
+    if (left > kLastCall) return true;
+    if (failed || left <= Duration::zero()) return left > Duration::zero();
+    const auto ready = ask(endpoint, {.target = "/readyz", .stop = stop}, {left, left});
+    failed = !ready || ready->status != 200;
+    if (!failed) end = Clock::now() + share;
+    return ready.has_value() || Clock::now() + 10ms < end;
   };
 }
 

@@ -88,6 +88,10 @@ class Client {
   void close_session();
   // Returns a function that checks whether the endpoint still answers.
   std::function<bool()> liveness_check(const std::string& endpoint, const std::stop_token& stop);
+  // Returns a function that ends an attempt after its share of the time, unless the endpoint is
+  // ready.
+  std::function<bool()> readiness_check(const std::string& endpoint, const std::stop_token& stop,
+                                        Duration share);
   void move_to_front(const std::string& endpoint);
   std::expected<HttpReplyIn, NoReply> exchange(HttpSender& sender, const std::string& endpoint,
                                                const HttpRequestOut& request,

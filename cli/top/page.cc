@@ -126,6 +126,10 @@ void describe_node(Lines& lines, const Model& model) {
   if (!status.build_commit.empty()) lines.fact("build commit", status.build_commit);
   lines.fact("cluster", status.cluster_id);
   lines.fact("fsync p99", latency(status.fsync_p99_us));
+  if (status.timing) {
+    lines.fact("election timeout", latency(status.timing->election_timeout_ms * 1000));
+    lines.fact("wait for votes", latency(status.timing->vote_wait_ms * 1000));
+  }
   add_requests(lines, "writes", status.writes);
   add_requests(lines, "reads", status.reads);
   if (status.uptime_ms) {

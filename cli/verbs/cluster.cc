@@ -88,6 +88,22 @@ Cell size_field(const NodeView& view, const char* name) {
   return {.text = known ? monitor::amount(number_in(*view.status, name)) : "-", .right = true};
 }
 
+std::optional<monitor::Timing> timing_of(const NodeView& view) {
+  const auto status = view.status ? monitor::parse_status(view.status->dump()) : std::nullopt;
+  return status ? status->timing : std::nullopt;
+}
+
+Cell wait_field(const NodeView& view, std::uint64_t monitor::Timing::* milliseconds) {
+  const auto timing = timing_of(view);
+  return {.text = timing ? monitor::latency((*timing).*milliseconds * 1000) : "-", .right = true};
+}
+
+bool waits_longer(const NodeView& view) {
+  const auto timing = timing_of(view);
+  return timing && std::max(timing->election_timeout_ms, timing->vote_wait_ms) >
+                       timing->configured_timeout_ms;
+}
+
 std::vector<Cell> node_row(const NodeView& view) {
   Cell role = field(view, "role", false);
   if (!view.status) {
@@ -112,7 +128,9 @@ std::vector<Cell> node_row(const NodeView& view) {
           field(view, "leader_id", false),
           version_field(view),
           size_field(view, "store_bytes"),
-          size_field(view, "stored_bytes")};
+          size_field(view, "stored_bytes"),
+          wait_field(view, &monitor::Timing::election_timeout_ms),
+          wait_field(view, &monitor::Timing::vote_wait_ms)};
 }
 
 bool has_compressed_values(const NodeView& view) {
@@ -133,7 +151,9 @@ void print_nodes(const std::vector<NodeView>& views, const Context& context) {
                   {"LEADER"},
                   {"VERSION"},
                   {.text = "SIZE", .right = true},
-                  {.text = "STORED", .right = true}});
+                  {.text = "STORED", .right = true},
+                  {.text = "TIMEOUT", .right = true},
+                  {.text = "VOTE-WAIT", .right = true}});
   for (const NodeView& view : views) rows.push_back(node_row(view));
   const auto omit = [&rows](const char* heading) {
     const auto column = std::ranges::find(rows[0], heading, &Cell::text) - rows[0].begin();
@@ -145,6 +165,10 @@ void print_nodes(const std::vector<NodeView>& views, const Context& context) {
   } else {
     omit("SIZE");
     omit("STORED");
+  }
+  if (std::ranges::none_of(views, waits_longer)) {
+    omit("TIMEOUT");
+    omit("VOTE-WAIT");
   }
   // Omit columns if the table is wider than the terminal.
   for (const char* heading : spare) {

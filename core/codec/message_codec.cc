@@ -39,6 +39,10 @@ std::uint64_t to_us(Duration duration) {
 std::uint64_t to_us(Instant instant) {
   return to_us(instant.time_since_epoch());
 }
+// Requires: `timeout` is at most a minute.
+std::uint16_t to_ms(Duration timeout) {
+  return static_cast<std::uint16_t>(timeout / 1ms);
+}
 Duration duration_of(std::uint64_t us) {
   return Duration(static_cast<Duration::rep>(us));
 }
@@ -69,6 +73,7 @@ struct Writer {
     to.setPreviousTerm(request.previous.term.value());
     to.setCommitIndex(request.commit_index.value());
     to.setRound(request.round.value());
+    to.setTimeoutMs(to_ms(request.timeout));
     if (request.stamp) {
       to.setDatingBoot(request.stamp->boot.value());
       to.setDatingEchoUs(to_us(request.stamp->echo));
@@ -116,6 +121,30 @@ struct Writer {
     to.setIndex(reply.position.index.value());
     to.setTerm(reply.position.term.value());
     to.setReceivedBytes(reply.received_bytes);
+    to.setTellsGap(reply.gap.has_value());
+    to.setGap(reply.gap.value_or(false));
+  }
+  void operator()(const raft::Heartbeat& heartbeat) {
+    auto to = builder.initHeartbeat();
+    to.setRound(heartbeat.round.value());
+    to.setTimeoutMs(to_ms(heartbeat.timeout));
+    to.setSilenceUs(to_us(heartbeat.silence));
+  }
+  void operator()(const raft::HeartbeatReply& reply) {
+    auto to = builder.initHeartbeatReply();
+    to.setRound(reply.round.value());
+    to.setPromiseUs(to_us(reply.promise));
+    to.setSentUs(to_us(reply.sent));
+  }
+  void operator()(const raft::Ping& ping) { builder.initPing().setSentUs(to_us(ping.sent)); }
+  void operator()(const raft::Pong& pong) {
+    auto to = builder.initPong();
+    to.setEchoUs(to_us(pong.echo));
+    to.setPriority(pong.fitness.priority);
+    to.setLagUs(to_us(pong.fitness.lag));
+    to.setSyncUs(to_us(pong.fitness.sync_time));
+    to.setDistanceUs(to_us(pong.fitness.distance));
+    to.setRests(pong.fitness.rests);
   }
   void operator()(const raft::ReadIndexRequest& request) {
     auto to = builder.initReadIndexRequest();
@@ -157,7 +186,9 @@ struct Writer {
       write_admin_answer(to.getResult().initAdmin(), std::get<raft::AdminAnswer>(reply.result));
     }
   }
-  void operator()(const raft::TimeoutNow&) { builder.setTimeoutNow(); }
+  void operator()(const raft::TimeoutNow& request) {
+    builder.initTimeoutNow().setChosen(request.chosen);
+  }
   void operator()(const raft::MembershipQuery&) { builder.setMembershipQuery(); }
   void operator()(const raft::NotMember& notice) {
     builder.initNotMember().setConfigurationIndex(notice.configuration_index.value());
@@ -201,7 +232,8 @@ Result<raft::MessageBody> read_append_entries(Body::AppendEntries::Reader from,
                                            .term = raft::Term(from.getPreviousTerm())},
                               .commit_index = raft::Index(from.getCommitIndex()),
                               .round = raft::Round(from.getRound()),
-                              .entries = {}};
+                              .entries = {},
+                              .timeout = from.getTimeoutMs() * 1ms};
   if (from.getDatingEchoUs() != 0) {
     request.stamp = raft::FreshnessStamp{.boot = raft::Boot(from.getDatingBoot()),
                                          .echo = Instant(duration_of(from.getDatingEchoUs())),
@@ -315,6 +347,33 @@ raft::InstallSnapshot read_install_snapshot(Body::InstallSnapshot::Reader from,
           .chunk = slice_of(buffer, from.getChunk())};
 }
 
+raft::SnapshotAccepted read_snapshot_accepted(Body::SnapshotAccepted::Reader from) {
+  return {.position = {.index = raft::Index(from.getIndex()), .term = raft::Term(from.getTerm())},
+          .received_bytes = from.getReceivedBytes(),
+          .gap = from.getTellsGap() ? std::optional(from.getGap()) : std::nullopt};
+}
+
+raft::Heartbeat read_heartbeat(Body::Heartbeat::Reader from) {
+  return {.round = raft::Round(from.getRound()),
+          .timeout = from.getTimeoutMs() * 1ms,
+          .silence = duration_of(from.getSilenceUs())};
+}
+
+raft::HeartbeatReply read_heartbeat_reply(Body::HeartbeatReply::Reader from) {
+  return {.round = raft::Round(from.getRound()),
+          .promise = duration_of(from.getPromiseUs()),
+          .sent = Instant(duration_of(from.getSentUs()))};
+}
+
+raft::Pong read_pong(Body::Pong::Reader from) {
+  return {.echo = Instant(duration_of(from.getEchoUs())),
+          .fitness = {.priority = from.getPriority(),
+                      .lag = duration_of(from.getLagUs()),
+                      .sync_time = duration_of(from.getSyncUs()),
+                      .distance = duration_of(from.getDistanceUs()),
+                      .rests = from.getRests()}};
+}
+
 Result<raft::MessageBody> read_body(Body::Reader body, const Bytes& buffer) {
   switch (body.which()) {
     case Body::REQUEST_VOTE: {
@@ -340,12 +399,16 @@ Result<raft::MessageBody> read_body(Body::Reader body, const Bytes& buffer) {
       return read_append_rejected(body.getAppendRejected());
     case Body::INSTALL_SNAPSHOT:
       return read_install_snapshot(body.getInstallSnapshot(), buffer);
-    case Body::SNAPSHOT_ACCEPTED: {
-      const auto from = body.getSnapshotAccepted();
-      return raft::SnapshotAccepted{
-          .position = {.index = raft::Index(from.getIndex()), .term = raft::Term(from.getTerm())},
-          .received_bytes = from.getReceivedBytes()};
-    }
+    case Body::SNAPSHOT_ACCEPTED:
+      return read_snapshot_accepted(body.getSnapshotAccepted());
+    case Body::HEARTBEAT:
+      return read_heartbeat(body.getHeartbeat());
+    case Body::HEARTBEAT_REPLY:
+      return read_heartbeat_reply(body.getHeartbeatReply());
+    case Body::PING:
+      return raft::Ping{Instant(duration_of(body.getPing().getSentUs()))};
+    case Body::PONG:
+      return read_pong(body.getPong());
     case Body::READ_INDEX_REQUEST:
       return raft::ReadIndexRequest{.context = body.getReadIndexRequest().getContext(),
                                     .lease = body.getReadIndexRequest().getLease()};
@@ -361,7 +424,7 @@ Result<raft::MessageBody> read_body(Body::Reader body, const Bytes& buffer) {
     case Body::FORWARD_REPLY:
       return read_forward_reply(body.getForwardReply(), buffer);
     case Body::TIMEOUT_NOW:
-      return raft::TimeoutNow{};
+      return raft::TimeoutNow{body.getTimeoutNow().getChosen()};
     case Body::MEMBERSHIP_QUERY:
       return raft::MembershipQuery{};
     case Body::NOT_MEMBER:

@@ -6,7 +6,9 @@
 #include "core/base/assert.h"
 #include "core/raft/leader_lease.h"
 #include "core/raft/membership.h"
+#include "core/raft/placement.h"
 #include "core/raft/replication.h"
+#include "core/raft/waits.h"
 
 namespace anchor::raft {
 
@@ -56,6 +58,7 @@ void handle_request_vote(State& state, Role& role, const Message& message,
   if (request.pre_vote) return answer(would_grant(state, message.from, request));
 
   if (message.term > state.term()) {
+    if (!request.transfer) state.measurements.note_election(state.now);
     become_follower(state, role, message.term, std::nullopt, message.from.id.name() + " campaigns");
   }
   const bool granted = would_grant(state, message.from, request);
@@ -65,7 +68,9 @@ void handle_request_vote(State& state, Role& role, const Message& message,
       become_follower(state, role, state.term(), std::nullopt,
                       "votes for " + message.from.id.name());
     }
-    std::get<Follower>(role).election_deadline = state.random_election_deadline();
+    auto& follower = std::get<Follower>(role);
+    follower.patience = state.random_election_timeout();
+    follower.election_deadline = campaign_due(state, follower.patience);
   }
   answer(granted);
 }
@@ -77,14 +82,23 @@ void become_follower(State& state, Role& role, Term term, std::optional<Peer> le
     state.snapshots.request_compaction();  // the log is no longer kept for followers
   }
   if (term > state.term()) state.enter_term(term);
-  if (leader) state.output.events.push_back(FollowsLeader{term, leader->id});
+  if (leader) {
+    state.output.events.push_back(FollowsLeader{term, leader->id});
+    state.terms_without_leader = 0;
+  }
+  state.timeout = measured_timeout(state);
   const Duration patience = state.random_election_timeout();
   role = Follower{.leader = std::move(leader),
                   .heard = state.now,
                   .reached = state.now,
-                  .election_deadline = state.election_deadline(patience),
+                  .election_deadline = campaign_due(state, patience),
                   .patience = patience,
                   .verified = state.commit_index};
+}
+
+void await_election(const State& state, Follower& follower) {
+  if (follower.leader || state.terms_without_leader == 0) return;
+  follower.election_deadline = election_given_up(state, follower.patience);
 }
 
 // --- The candidate ------------------------------------------------------------------------------
@@ -107,7 +121,12 @@ void request_votes(State& state, const Candidate& candidate) {
 void become_leader(State& state, Role& role, std::vector<ServerId> votes) {
   ANCHOR_ASSERT(state.hard_state.vote == state.self);
   state.output.events.push_back(BecameLeader{state.term(), std::move(votes)});
-  Leader leader{.heartbeat_due = state.now};
+  state.terms_without_leader = 0;
+  Leader leader{.heartbeat_due = state.now, .grace = wait_for_votes(state)};
+  const auto& candidate = std::get<Candidate>(role);
+  // The votes have just shown how long an answer may take.
+  leader.grace += std::min(state.now - candidate.asked, kLongestTimeout);
+  if (candidate.chosen) leader.stays_until = state.now + kOperatorsChoiceLasts;
   follow_configuration(state, leader);
   leader.notice_shortages(state);
   leader.uncommitted_bytes = state.log.bytes_between(state.commit_index, state.log.last().index);
@@ -131,9 +150,10 @@ void count_votes(State& state, Role& role) {
 
 void start_pre_vote(State& state, Role& role, const std::string& reason) {
   state.output.events.push_back(CampaignStarted{state.term().next(), true, reason});
+  state.timeout = measured_timeout(state);
   role = Candidate{.pre_vote = true,
                    .granted = {state.self.id},
-                   .election_deadline = state.random_election_deadline()};
+                   .election_deadline = campaign_due(state, state.random_election_timeout())};
   request_votes(state, std::get<Candidate>(role));
   count_votes(state, role);
 }
@@ -141,6 +161,7 @@ void start_pre_vote(State& state, Role& role, const std::string& reason) {
 void start_election(State& state, Role& role, bool transfer, const std::string& reason) {
   state.enter_term(state.term().next());
   state.vote_for(state.self);
+  if (!transfer) state.measurements.note_election(state.now);
   state.output.events.push_back(CampaignStarted{state.term(), false, reason});
   role = Candidate{.pre_vote = false, .transfer = transfer, .election_deadline = std::nullopt};
   request_votes(state, std::get<Candidate>(role));
@@ -153,7 +174,8 @@ void count_own_vote(State& state, Role& role) {
   if (!state.writes.hard_state_durable()) return;
   // When its own vote is durable, the vote counts, the timer starts and the requests are sent.
   candidate->granted.insert(state.self.id);
-  candidate->election_deadline = state.random_election_deadline();
+  candidate->asked = state.now;
+  candidate->election_deadline = election_given_up(state, state.random_election_timeout());
   count_votes(state, role);
 }
 
@@ -177,7 +199,8 @@ void handle_vote_reply(State& state, Role& role, const Message& message, const V
 // --- Stalled and damaged disks ------------------------------------------------------------------
 
 bool disk_delays_campaign(const State& state, const Follower& follower) {
-  return state.disk_stalls() && state.now - follower.heard < 8 * state.options.election_timeout;
+  const bool patient = state.now - follower.heard < 8 * state.options.election_timeout;
+  return state.disk_stalls() && (patient || !state.writes.hard_state_durable());
 }
 
 // A leader stamps its requests only after it has committed an entry of its own term, so the commit

@@ -22,14 +22,17 @@ void start_pre_vote(State& state, Role& role, const std::string& reason);
 void start_election(State& state, Role& role, bool transfer, const std::string& reason);
 // Counts a candidate's vote for itself. Call when a write has become durable.
 void count_own_vote(State& state, Role& role);
+// Starts the wait of a follower without a leader again. Call when its term and vote have become
+// durable: only then can the candidate learn of them.
+void await_election(const State& state, Follower& follower);
 // Counts another server's vote or pre-vote. With a quorum of votes, the candidate becomes leader.
 void handle_vote_reply(State& state, Role& role, const Message& message, const VoteReply& reply);
 
 // --- Stalled and damaged disks ------------------------------------------------------------------
 
 // Returns whether this follower postpones its campaign because its disk is stalled, so that it
-// could not persist its own vote. After eight election timeouts without a leader, it campaigns
-// anyway.
+// could not persist its own vote. After eight election timeouts without a leader it campaigns
+// anyway, unless its requests would have to wait for its hard state.
 bool disk_delays_campaign(const State& state, const Follower& follower);
 
 // A server that has given up a damaged log (core/repair/repair.h) may lack entries that it had

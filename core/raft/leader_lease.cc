@@ -1,9 +1,11 @@
 #include "core/raft/leader_lease.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/raft/state.h"
 #include "core/raft/types/configuration.h"
+#include "core/raft/waits.h"
 
 namespace anchor::raft {
 namespace {
@@ -14,13 +16,6 @@ Duration shorten_for_drift(Duration promise, const Options& options) {
   constexpr std::int64_t kMillion = 1'000'000;
   const std::int64_t drift = options.max_clock_drift_ppm;
   return promise * (kMillion - drift) / (kMillion + drift);
-}
-
-// Returns when `round` began; nullopt if that was too long ago. Requires: `round` has begun.
-std::optional<Instant> began_at(const Leader& leader, Round round) {
-  const std::uint64_t ago = leader.round.value() - round.value();
-  if (ago >= leader.rounds_began.size()) return std::nullopt;
-  return leader.rounds_began[leader.rounds_began.size() - 1 - ago];
 }
 
 }  // namespace
@@ -51,21 +46,27 @@ bool promised_to_another(const State& state, const Peer& candidate) {
 void begin_round(State& state, Leader& leader) {
   ++leader.round;
   leader.rounds_began.push_back(state.now);
-  // Answers to older rounds are too late to extend the lease or give a useful freshness bound.
-  while (leader.rounds_began.front() + 2 * state.options.election_timeout < state.now) {
-    leader.rounds_began.pop_front();
-  }
+  // Answers to older rounds are too late to be of any use.
+  const Duration useful = std::max(2 * state.options.election_timeout, kLongestTimeout);
+  while (leader.rounds_began.front() + useful < state.now) leader.rounds_began.pop_front();
+}
+
+std::optional<Instant> round_began(const Leader& leader, Round round) {
+  const std::uint64_t ago = leader.round.value() - round.value();
+  if (ago >= leader.rounds_began.size()) return std::nullopt;
+  return leader.rounds_began[leader.rounds_began.size() - 1 - ago];
 }
 
 void hear_round(const State& state, const Leader& leader, Progress& progress, Round round,
                 Duration promise, Instant sent) {
   progress.echo = std::max(progress.echo, sent);
   if (round > leader.round) return;
-  progress.round = std::max(progress.round, round);
-  const auto began = began_at(leader, round);
+  const bool is_new = round > std::exchange(progress.round, std::max(progress.round, round));
+  const auto began = round_began(leader, round);
   if (!began) return;
+  if (is_new) progress.round_trip = state.now - *began;
   progress.led_at = std::max(progress.led_at, *began);
-  // A leader that hears no quorum for an election timeout steps down: longer promises are useless.
+  // A promise counts for at most this leader's own timeout, so a wrong one does little harm.
   const Duration useful = std::clamp(promise, Duration(), state.options.election_timeout);
   progress.promised_until =
       std::max(progress.promised_until, *began + shorten_for_drift(useful, state.options));

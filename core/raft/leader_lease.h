@@ -25,6 +25,8 @@ bool promised_to_another(const State& state, const Peer& candidate);
 
 // Starts a round: the leader asks all followers whether they still follow it.
 void begin_round(State& state, Leader& leader);
+// Returns when `round` began; nullopt if that was too long ago. Requires: `round` has begun.
+std::optional<Instant> round_began(const Leader& leader, Round round);
 // Records that a follower has answered `round` with a message that it sent at `sent`, by its own
 // clock.
 void hear_round(const State& state, const Leader& leader, Progress& progress, Round round,

@@ -35,7 +35,7 @@ std::vector<Entry> next_entries(State& state, Progress& progress) {
   }
   // While the entries were read, a rejection or an acknowledgement may have moved `next`.
   if (!read.empty() && read.front().index == progress.next) return read;
-  const bool answers = progress.heard_within(state.options.election_timeout, state.now);
+  const bool answers = progress.answers(state.now);
   if (progress.reading || !answers || progress.next <= state.mending.unreadable()) return {};
   if (read_must_wait(state, progress)) return {};
   const Index last =

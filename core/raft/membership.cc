@@ -8,6 +8,7 @@
 #include "core/raft/replication.h"
 #include "core/raft/types/configuration.h"
 #include "core/raft/upkeep/member_records.h"
+#include "core/raft/waits.h"
 
 namespace anchor::raft {
 namespace {
@@ -26,8 +27,7 @@ bool can_help(const State& state, const Leader& leader, const ServerId& id) {
   if (id == state.self.id) return true;
   if (is_being_repaired(leader, id)) return false;
   const Progress* progress = leader.follower(id);
-  if (progress == nullptr || progress->boot == Boot() ||
-      !progress->heard_within(state.options.election_timeout, state.now)) {
+  if (progress == nullptr || progress->boot == Boot() || !progress->answers(state.now)) {
     return false;
   }
   // A follower that needs a snapshot cannot catch up while the leader distrusts its own state.
@@ -172,10 +172,23 @@ Answer promote(State& state, Leader& leader, const ServerId& id) {
   return append(state, leader, joint_with(state.configuration(), std::move(voters)), change);
 }
 
+// Returns how far a learner may lag in time, and still be close to the end of the log.
+Duration short_lag(const State& state, const Leader& leader, const Progress& progress) {
+  return progress.timeout + 2 * commit_time(state, leader);
+}
+
+// Returns whether the learner has all committed entries. While clients write, a learner that is
+// further away than a quorum never has, so it suffices that they were all sent a moment ago.
 bool caught_up(const State& state, const Leader& leader, const ServerId& id) {
   const Progress* progress = leader.follower(id);
-  return progress != nullptr && can_help(state, leader, id) && progress->replicating() &&
-         progress->match >= state.commit_index;
+  if (progress == nullptr || !can_help(state, leader, id) || !progress->replicating()) return false;
+  if (progress->match >= state.commit_index) return true;
+  const auto& in_flight = std::get<Replicate>(progress->state).in_flight;
+  const Measurements::Link* link = state.measurements.link(id);
+  return link != nullptr && !in_flight.empty() && in_flight.back().last >= state.commit_index &&
+         progress->match.value() >= progress->peer.incarnation.value() &&
+         state.now - in_flight.front().sent <
+             link->round_trip.current() + 2 * commit_time(state, leader);
 }
 
 struct Change {
@@ -263,16 +276,15 @@ struct Change {
   }
 };
 
-// Returns whether a round of catching up took less than an election timeout; starts rounds as
-// needed.
-bool ends_catching_up(const State& state, Progress& progress) {
+// Returns whether a round of catching up was short; starts rounds as needed.
+bool ends_catching_up(const State& state, const Leader& leader, Progress& progress) {
   const Index last = state.log.last().index;
   if (!progress.catch_up) {
     progress.catch_up = CatchUp{last, state.now};
     return false;
   }
   if (progress.match < progress.catch_up->target) return false;
-  if (state.now - progress.catch_up->began < state.options.election_timeout) return true;
+  if (state.now - progress.catch_up->began < short_lag(state, leader, progress)) return true;
   progress.catch_up = CatchUp{last, state.now};
   return false;
 }
@@ -296,7 +308,7 @@ void advance_membership(State& state, Leader& leader) {
   }
   for (auto& [id, progress] : leader.followers) {
     if (!state.configuration().find(id)->awaits_promotion) continue;
-    if (!ends_catching_up(state, progress) || !caught_up(state, leader, id)) continue;
+    if (!ends_catching_up(state, leader, progress) || !caught_up(state, leader, id)) continue;
     // Refused during a leadership transfer, and while the promotion would put the quorum at risk.
     if (promote(state, leader, id)) return;
   }
@@ -315,6 +327,8 @@ void follow_configuration(State& state, Leader& leader) {
                                  Progress{.peer = member.peer(),
                                           .next = state.log.last().index.next(),
                                           .last_heard = state.now,
+                                          .data_heard = state.now,
+                                          .timeout = state.timeout,
                                           .short_of_disk = state.shortage.of_disk(),
                                           .short_of_memory = state.shortage.of_memory()});
   }
@@ -324,7 +338,7 @@ bool follower_answers(const State& state, const Leader& leader, const ServerStar
   const Progress* progress = leader.follower(process.peer.id);
   return progress != nullptr && progress->peer == process.peer &&
          (progress->boot == process.boot || progress->boot == Boot()) &&
-         progress->heard_within(state.options.election_timeout, state.now);
+         progress->answers(state.now);
 }
 
 }  // namespace anchor::raft

@@ -5,15 +5,33 @@
 
 #include "core/base/assert.h"
 #include "core/raft/election.h"
+#include "core/raft/heartbeats.h"
 #include "core/raft/leader_lease.h"
 #include "core/raft/membership.h"
+#include "core/raft/placement.h"
 #include "core/raft/reads.h"
 #include "core/raft/replication.h"
 #include "core/raft/transfer.h"
 #include "core/raft/types/configuration.h"
+#include "core/raft/waits.h"
 
 namespace anchor::raft {
 namespace {
+
+// Returns whether a new entry would wait behind much data that no quorum has stored for seconds.
+// Its client would then get no answer in time.
+bool is_backed_up(const State& state, const Leader& leader) {
+  constexpr std::uint64_t kMuchBytes = 256 << 10;
+  constexpr Duration kLong = 3s;
+  if (leader.uncommitted_bytes <= kMuchBytes) return false;
+  const Instant oldest = quorum_value(state.configuration(), [&](const ServerId& id) {
+    const Progress* progress = leader.follower(id);
+    if (progress == nullptr || !progress->replicating()) return state.now;
+    const auto& in_flight = std::get<Replicate>(progress->state).in_flight;
+    return in_flight.empty() ? state.now : in_flight.front().sent;
+  });
+  return state.now - oldest > kLong;
+}
 
 std::string milliseconds(Duration duration) {
   return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count()) +
@@ -38,7 +56,7 @@ void Raft::begin_step(Instant now) {
   restore_promise(state_);
   follower->heard = follower->reached = now;
   follower->election_deadline =
-      state_.election_deadline(alone ? Duration() : state_.random_election_timeout());
+      campaign_due(state_, alone ? Duration() : state_.random_election_timeout());
 }
 
 bool Raft::accepts(const Message& message) const {
@@ -72,6 +90,10 @@ void Raft::receive(const Message& message) {
   // Only removed servers get an answer (above). The query does not count as contact with a
   // follower, because it does not show that this server's messages reach the sender.
   if (std::holds_alternative<MembershipQuery>(message.body)) return;
+  if (const auto* ping = std::get_if<Ping>(&message.body))
+    return handle_ping(state_, message, *ping);
+  if (const auto* pong = std::get_if<Pong>(&message.body))
+    return handle_pong(state_, role_, message, *pong);
   // This comes before the term rule: a candidate must not depose a leader that is alive
   // (dissertation 4.2.3), and a pre-vote changes no server's state (9.6).
   if (const auto* request = std::get_if<RequestVote>(&message.body)) {
@@ -87,24 +109,32 @@ void Raft::receive(const Message& message) {
   }
   if (message.term < state_.term()) return on_stale(message);
   if (const auto* request = std::get_if<AppendEntries>(&message.body)) {
-    Follower* follower = follower_of(message);
+    Follower* follower = follower_of(message, request->timeout);
     if (follower != nullptr) handle_append_entries(state_, *follower, *request);
     return;
   }
+  if (const auto* heartbeat = std::get_if<Heartbeat>(&message.body)) {
+    Follower* follower = follower_of(message, heartbeat->timeout);
+    if (follower != nullptr) handle_heartbeat(state_, *follower, *heartbeat);
+    return;
+  }
   if (const auto* request = std::get_if<InstallSnapshot>(&message.body)) {
-    const Follower* follower = follower_of(message);
+    const Follower* follower = follower_of(message, std::nullopt);
     if (follower != nullptr) handle_install_snapshot(state_, *follower, *request);
     return;
   }
   if (const auto* reply = std::get_if<ReadIndexReply>(&message.body)) {
     return on_read_index_reply(message, *reply);
   }
-  if (std::holds_alternative<TimeoutNow>(message.body)) return on_timeout_now(message);
+  if (const auto* request = std::get_if<TimeoutNow>(&message.body))
+    return on_timeout_now(message, *request);
   if (auto* leader = std::get_if<Leader>(&role_)) on_follower_message(message, *leader);
 }
 
 // Returns null if the message is not from this term's leader. Follows the sender if none is known.
-Follower* Raft::follower_of(const Message& message) {
+// `timeout` is the one that the message asks for. A message that was overtaken asks for an older
+// one, so it cannot end a wait earlier.
+Follower* Raft::follower_of(const Message& message, std::optional<Duration> timeout) {
   if (std::holds_alternative<Leader>(role_)) return nullptr;
   auto* follower = std::get_if<Follower>(&role_);
   if (follower == nullptr || !follower->leader) {
@@ -117,7 +147,9 @@ Follower* Raft::follower_of(const Message& message) {
   }
   follower->heard = state_.now;
   promise_to(state_, message.from);
-  follower->election_deadline = state_.election_deadline(follower->patience);
+  if (timeout) state_.timeout = bounded_timeout(state_.options, *timeout);
+  follower->election_deadline =
+      std::max(campaign_due(state_, follower->patience), *follower->election_deadline);
   return follower;
 }
 
@@ -131,11 +163,12 @@ void Raft::on_read_index_reply(const Message& message, const ReadIndexReply& rep
   }
 }
 
-void Raft::on_timeout_now(const Message& message) {
+void Raft::on_timeout_now(const Message& message, const TimeoutNow& request) {
   const auto* follower = std::get_if<Follower>(&role_);
   if (follower == nullptr || follower->leader != message.from || !state_.is_voter()) return;
   if (!state_.may_campaign()) return;
   start_election(state_, role_, true, message.from.id.name() + " transfers leadership");
+  std::get<Candidate>(role_).chosen = request.chosen;
 }
 
 // A removed server may not get the entry that removes it: leaders replicate to members only.
@@ -170,8 +203,13 @@ void Raft::on_follower_message(const Message& message, Leader& leader) {
     progress.being_repaired = process != nullptr && process->log_end_unknown;
   }
   progress.last_heard = state_.now;
+  if (const auto* reply = std::get_if<HeartbeatReply>(&message.body))
+    return hear_round(state_, leader, progress, reply->round, reply->promise, reply->sent);
+  progress.data_heard = state_.now;
   const auto heard_round = [&](const auto& reply) {
     hear_round(state_, leader, progress, reply.round, reply.promise, reply.sent);
+    progress.appended_round =
+        std::max(progress.appended_round, std::min(reply.round, progress.round_asked));
   };
   if (const auto* accepted = std::get_if<AppendAccepted>(&message.body)) {
     heard_round(*accepted);
@@ -187,8 +225,12 @@ void Raft::on_follower_message(const Message& message, Leader& leader) {
 }
 
 void Raft::persisted(WriteId id) {
-  state_.writes.persisted(id);
+  const bool was_durable = state_.writes.hard_state_durable();
+  state_.writes.persisted(id, state_.now);
   state_.log.persisted(id);
+  auto* follower = std::get_if<Follower>(&role_);
+  if (follower != nullptr && !was_durable && state_.writes.hard_state_durable())
+    await_election(state_, *follower);
   count_own_vote(state_, role_);
 }
 
@@ -203,7 +245,7 @@ std::expected<LogPosition, ProposalRefused> Raft::propose(Bytes command) {
   if (leader == nullptr) return std::unexpected(ProposalRefused::kNotLeader);
   if (leader->transfer) return std::unexpected(ProposalRefused::kTransferring);
   if (leader->uncommitted_bytes + command.size() > state_.options.uncommitted_bytes ||
-      !admit_write(state_, *leader, command.size())) {
+      is_backed_up(state_, *leader) || !admit_write(state_, *leader, command.size())) {
     return std::unexpected(ProposalRefused::kOverloaded);
   }
   return append_as_leader(state_, *leader, Command{std::move(command)});
@@ -216,7 +258,7 @@ std::expected<std::optional<LogPosition>, AdminRefused> Raft::change_members(
 
 std::expected<ServerId, AdminRefused> Raft::transfer_leadership(
     const std::optional<ServerId>& target, const std::string& reason) {
-  return begin_transfer(state_, std::get<Leader>(role_), target, reason);
+  return request_transfer(state_, std::get<Leader>(role_), target, reason);
 }
 
 void Raft::request_read_index(std::uint64_t context, bool lease) {
@@ -250,7 +292,8 @@ void Raft::expire_deadlines() {
     const std::string silence = "no leader heard for " + milliseconds(state_.now - follower->heard);
     if (follower->leader) state_.output.events.push_back(LeaderLost{state_.term(), silence});
     follower->leader.reset();
-    follower->election_deadline = state_.random_election_deadline();
+    state_.timeout = measured_timeout(state_);
+    follower->election_deadline = campaign_due(state_, state_.random_election_timeout());
     if (state_.removed || disk_delays_campaign(state_, *follower)) return;
     if (state_.may_campaign()) return start_pre_vote(state_, role_, silence);
     for (const Member& member : state_.configuration().members) {
@@ -266,20 +309,27 @@ void Raft::expire_deadlines() {
 }
 
 void Raft::expire_leader(Leader& leader) {
-  const Duration silence = state_.now - quorum_heard(state_, leader);
-  if (silence >= state_.options.election_timeout) {
+  if (state_.now >= quorum_lost(state_, leader)) {
+    const Duration silence = state_.now - quorum_heard(state_, leader);
     return become_follower(state_, role_, state_.term(), std::nullopt,
-                           "no quorum heard for " + milliseconds(silence));
+                           silence >= state_.options.election_timeout
+                               ? "no quorum heard for " + milliseconds(silence)
+                               : "a quorum answers heartbeats, but no entries get through");
   }
   if (state_.now < leader.heartbeat_due) return;
   leader.heartbeat_due = state_.now + state_.options.heartbeat_interval;
+  measure_followers(state_, leader);
   const Round before = leader.round;
   ask_for_reads(state_, leader, true);
   if (leader.round == before) begin_round(state_, leader);
 }
 
 void Raft::advance() {
-  if (auto* leader = std::get_if<Leader>(&role_)) advance_leader(*leader);
+  const bool pinged = ping_if_due(state_);
+  if (auto* leader = std::get_if<Leader>(&role_)) {
+    if (pinged) hand_over_if_outdone(state_, *leader);
+    advance_leader(*leader);
+  }
   if (const auto* follower = std::get_if<Follower>(&role_)) reach_log_end(state_, *follower);
   expire_deadlines();
   if (auto* leader = std::get_if<Leader>(&role_)) {
@@ -298,7 +348,7 @@ void Raft::advance_leader(Leader& leader) {
   // After its own removal is committed, the leader transfers leadership (dissertation 4.2.2).
   const bool leaves = configuration_committed(state_) && !state_.is_member();
   if (leaves && !leader.transfer) {
-    if (!begin_transfer(state_, leader, std::nullopt, "no longer a member of the cluster")) {
+    if (!request_transfer(state_, leader, std::nullopt, "no longer a member of the cluster")) {
       return become_follower(state_, role_, state_.term(), std::nullopt,
                              "no longer a member of the cluster");
     }
@@ -338,8 +388,10 @@ Output Raft::finish_step() {
 
 std::optional<Instant> Raft::deadline() const {
   const auto due = [&](std::optional<Instant> role) {
-    const auto store = state_.writes.commit_index_due();
-    return store ? std::min(role.value_or(*store), *store) : role;
+    for (const auto other : {state_.writes.commit_index_due(), state_.measurements.ping_due()}) {
+      if (other) role = std::min(role.value_or(*other), *other);
+    }
+    return role;
   };
   if (const auto* follower = std::get_if<Follower>(&role_)) return due(follower->election_deadline);
   const auto* candidate = std::get_if<Candidate>(&role_);

@@ -72,9 +72,11 @@ class Raft {
 
   // Call when a snapshot of this server's own state is durable.
   void snapshot_saved(const SnapshotFile& file) { raft::snapshot_saved(state_, role_, file); }
-  // Call when the first `received_bytes` of the leader's snapshot are written.
-  void snapshot_written(const SnapshotFile& file, std::uint64_t received_bytes) {
-    raft::snapshot_written(state_, role_, file, received_bytes);
+  // Call when the first `received_bytes` of the leader's snapshot are written, after a part at
+  // `offset`.
+  void snapshot_written(const SnapshotFile& file, std::uint64_t received_bytes,
+                        std::uint64_t offset) {
+    raft::snapshot_written(state_, role_, file, received_bytes, offset);
   }
   // Call when a snapshot from a leader is durable. Returns whether the state machine must load it.
   bool install_snapshot(const SnapshotFile& file, Log::Configured configuration) {
@@ -187,9 +189,9 @@ class Raft {
   }
 
  private:
-  Follower* follower_of(const Message& message);
+  Follower* follower_of(const Message& message, std::optional<Duration> timeout);
   void on_read_index_reply(const Message& message, const ReadIndexReply& reply);
-  void on_timeout_now(const Message& message);
+  void on_timeout_now(const Message& message, const TimeoutNow& request);
   void on_stale(const Message& message);
   void on_follower_message(const Message& message, Leader& leader);
 

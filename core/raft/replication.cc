@@ -5,11 +5,13 @@
 
 #include "core/base/assert.h"
 #include "core/raft/election.h"
+#include "core/raft/heartbeats.h"
 #include "core/raft/leader_lease.h"
 #include "core/raft/log_reads.h"
 #include "core/raft/reads.h"
 #include "core/raft/snapshot.h"
 #include "core/raft/types/configuration.h"
+#include "core/raft/waits.h"
 
 namespace anchor::raft {
 namespace {
@@ -146,7 +148,10 @@ void handle_append_accepted(State& state, Progress& progress, const AppendAccept
   progress.being_repaired = reply.log_end_unknown.value_or(progress.being_repaired &&
                                                            progress.match < state.commit_index);
   if (auto* replicating = std::get_if<Replicate>(&progress.state)) {
-    replicating->acknowledged(progress.match);
+    if (const auto sent = replicating->acknowledged(progress.match)) {
+      progress.acknowledging.add(state.now - *sent, state.now);
+      progress.acknowledged_sent = *sent;
+    }
   } else if (!std::holds_alternative<SendSnapshot>(progress.state)) {
     progress.state = Replicate{};
   } else if (progress.match >= state.log.base().index && reply.snapshot_wanted == Index()) {
@@ -189,7 +194,8 @@ void send_append(State& state, Leader& leader, Progress& progress, std::vector<E
                                           .round = leader.round,
                                           .entries = std::move(entries),
                                           .stamp = stamp(state, leader, progress),
-                                          .member_records = std::move(records)});
+                                          .member_records = std::move(records),
+                                          .timeout = timeout_to_tell(state, progress)});
 }
 
 // Sends a follower the entries that it lacks, within its window, or parts of a snapshot. Returns
@@ -207,8 +213,7 @@ bool send_entries(State& state, Leader& leader, Progress& progress) {
   // gets entries, if the log still has them.
   if (lacks || (state.trusts_state() && wants_snapshot(state, progress))) {
     // A follower that may have failed is sent no snapshot either.
-    const bool answers = progress.heard_within(state.options.election_timeout, state.now);
-    if (!answers || !state.trusts_state()) return false;
+    if (!progress.answers(state.now) || !state.trusts_state()) return false;
     begin_snapshot(state, progress);
     send_snapshot(state, leader, progress);
     return false;
@@ -219,6 +224,7 @@ bool send_entries(State& state, Leader& leader, Progress& progress) {
     if (entries.empty()) return false;
     probe->waiting = true;
     const Index next = progress.next;
+    probe->bytes = state.log.bytes_between(next.previous(), entries.back().index);
     send_append(state, leader, progress, std::move(entries));
     progress.next = next;
     return true;
@@ -242,6 +248,7 @@ void replicate(State& state, Leader& leader) {
   const bool notice = leader.commit_notice_due && *leader.commit_notice_due <= state.now;
   if (notice) leader.commit_notice_due.reset();
   for (auto& [id, progress] : leader.followers) {
+    if (progress.round_asked < leader.round) send_heartbeat_if_late(state, leader, progress);
     if (send_entries(state, leader, progress)) continue;
     const bool untold = notice && progress.commit_told < state.commit_index;
     if (progress.round_asked < leader.round || untold) send_append(state, leader, progress, {});
@@ -258,9 +265,21 @@ Instant quorum_heard(const State& state, const Leader& leader) {
   });
 }
 
+Instant quorum_lost(const State& state, const Leader& leader) {
+  // The follower's answers may also wait behind the requests that it forwards.
+  constexpr Duration kStuck = 10s;
+  return quorum_value(state.configuration(), [&](const ServerId& id) {
+    if (id == state.self.id) return Instant::max();
+    const Progress& progress = leader.followers.at(id);
+    const Duration wait = progress.timeout + (progress.boot == Boot() ? leader.grace : Duration());
+    if (progress.data_heard == progress.last_heard) return progress.last_heard + wait;
+    return std::min(progress.last_heard + wait,
+                    progress.data_heard + wait + kStuck + wait_for_data(state, progress));
+  });
+}
+
 Instant leader_deadline(const State& state, const Leader& leader) {
-  Instant due =
-      std::min(leader.heartbeat_due, quorum_heard(state, leader) + state.options.election_timeout);
+  Instant due = std::min(leader.heartbeat_due, quorum_lost(state, leader));
   if (leader.commit_notice_due) due = std::min(due, *leader.commit_notice_due);
   if (leader.transfer) due = std::min(due, leader.transfer->deadline);
   if (const auto chunk = snapshot_deadline(state, leader)) due = std::min(due, *chunk);

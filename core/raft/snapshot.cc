@@ -5,13 +5,19 @@
 
 #include "core/base/assert.h"
 #include "core/raft/replication.h"
+#include "core/raft/waits.h"
 
 namespace anchor::raft {
 namespace {
 
-// Returns how long to wait for an answer before sending again: a chunk or its answer may be lost.
-Duration silence_before_resending(const State& state) {
-  return 4 * state.options.heartbeat_interval;
+Duration round_trip_to(const State& state, const Progress& progress) {
+  const Measurements::Link* link = state.measurements.link(progress.peer.id);
+  return link == nullptr ? Duration() : link->round_trip.peak(state.now);
+}
+
+// Returns a time in which a chunk is usually acknowledged, with a margin.
+Duration time_for_answer(const State& state, const Progress& progress) {
+  return 4 * state.options.heartbeat_interval + 2 * round_trip_to(state, progress);
 }
 
 // Returns the time needed, at the maximum rate, to send one chunk of every snapshot in transfer.
@@ -28,15 +34,23 @@ Duration round_of_chunks(const State& state, const Leader& leader) {
 
 // Returns whether to stop retaining entries for a follower, because it is silent or stuck. Silent
 // means no answer for ten election timeouts, or for one if the log is over half full. Stuck means
-// that it was sent a snapshot and has made no progress for ten election timeouts. A transfer in
-// progress gets time for two more chunks, since one may have been lost.
+// that it was sent a snapshot and has made no progress for ten election timeouts, plus the time
+// for its link and its disk. A transfer in progress gets time for two more chunks, since one may
+// have been lost. While there is room, it also outlasts a long pause: it may have taken hours.
 bool seems_lost(const State& state, const Leader& leader, const Progress& progress) {
-  const Duration timeout = state.options.election_timeout;
+  constexpr Duration kLongPause = 60s;
+  const auto* sending = std::get_if<SendSnapshot>(&progress.state);
   const bool ample = room_of_log(state) == LogRoom::kAmple;
-  if (!progress.heard_within((ample ? 10 : 1) * timeout, state.now)) return true;
+  const bool has_begun = sending != nullptr && sending->acknowledged_bytes > 0;
+  if (has_begun && ample && !state.shortage.of_disk() && !progress.answers(state.now))
+    return !progress.heard_within(std::max(kLongPause, 10 * progress.timeout), state.now);
+  if (!progress.heard_within((ample ? 10 : 1) * progress.timeout, state.now)) return true;
   if (!progress.kept_log->sent_snapshot) return false;
-  Duration patience = 10 * timeout;
-  if (const auto* sending = std::get_if<SendSnapshot>(&progress.state)) {
+  Duration patience = 10 * progress.timeout + wait_for_data(state, progress);
+  // Installing a snapshot takes about twice the syncs of a vote.
+  if (const Fitness* fitness = state.measurements.fitness(progress.peer.id, state.now))
+    patience += std::min(4 * DiskWrites::kSyncsOfVote * fitness->sync_time, kLongestDiskWait);
+  if (sending != nullptr) {
     patience += 2 * round_of_chunks(state, leader);
     // A follower reads the whole file back before it acknowledges the last part.
     constexpr std::uint64_t kSlowReadBytesPerMillisecond = 32 << 10;
@@ -45,35 +59,87 @@ bool seems_lost(const State& state, const Leader& leader, const Progress& progre
   return state.now - progress.progressed >= patience;
 }
 
-Instant resending_due(const State& state, const Progress& progress, const SendSnapshot& sending) {
-  return std::max(progress.progressed, sending.resent) + silence_before_resending(state);
+Instant question_due(const State& state, const Progress& progress, const SendSnapshot& sending) {
+  return std::max(progress.progressed, sending.asked) + time_for_answer(state, progress);
 }
 
-bool window_open(const State& state, const SendSnapshot& sending) {
+bool window_open(const SendSnapshot& sending) {
   return sending.sent_bytes < sending.file.size_bytes &&
-         sending.sent_bytes - sending.acknowledged_bytes < state.options.snapshot_window_bytes;
+         sending.sent_bytes - sending.acknowledged_bytes < sending.window_bytes;
+}
+
+void set_window(const State& state, SendSnapshot& sending, std::uint64_t bytes) {
+  const Options& options = state.options;
+  sending.window_bytes =
+      std::min(std::max(bytes, 2 * options.snapshot_chunk_bytes), options.snapshot_window_bytes);
+}
+
+// The window is what the link carries in two round trips and a bit. So it doubles while it is the
+// limit, and other messages do not wait long behind it.
+void fit_window(const State& state, const Progress& progress, SendSnapshot& sending) {
+  const Duration period = time_for_answer(state, progress);
+  const Duration elapsed = state.now - sending.measured_from;
+  const std::uint64_t bytes =
+      sending.acknowledged_bytes - std::min(sending.acknowledged_bytes, sending.measured_bytes);
+  if (elapsed < period) {
+    // After a resumption, the follower acknowledges more than was sent.
+    const std::uint64_t carried = std::min(bytes, 2 * sending.window_bytes);
+    return set_window(state, sending, std::max(carried, sending.window_bytes));
+  }
+  const std::uint64_t percent = static_cast<std::uint64_t>(100 * period / elapsed);
+  set_window(state, sending,
+             std::clamp(bytes / 100 * percent, sending.window_bytes / 2, 2 * sending.window_bytes));
+  sending.measured_from = state.now;
+  sending.measured_bytes = sending.acknowledged_bytes;
 }
 
 // Returns whether this follower has waited longest for a chunk. Followers with a full window are
 // skipped, so one that acknowledges nothing does not delay the others.
-bool has_turn(const State& state, const Leader& leader, const Progress& progress) {
+bool has_turn(const Leader& leader, const Progress& progress) {
   return std::ranges::none_of(leader.followers, [&](const auto& follower) {
     const Progress& other = follower.second;
     const auto* sending = std::get_if<SendSnapshot>(&other.state);
-    return sending != nullptr && window_open(state, *sending) &&
-           other.chunk_sent < progress.chunk_sent;
+    return sending != nullptr && window_open(*sending) && other.chunk_sent < progress.chunk_sent;
   });
+}
+
+void send_part(State& state, const Progress& progress, const SnapshotFile& file,
+               std::uint64_t offset, std::uint64_t bytes) {
+  Message message{.from = state.self,
+                  .from_boot = state.boot,
+                  .to = progress.peer,
+                  .term = state.term(),
+                  .body = InstallSnapshot{.file = file, .offset = offset}};
+  state.output.snapshot_chunks.push_back({std::move(message), bytes});
+}
+
+// Silence does not mean that anything was lost: the link may be slow, or the follower paused. So
+// only the last byte is sent again. The answer to it shows whether a part is missing. A tiny file
+// costs no more than that question.
+void ask_for_progress(State& state, const Progress& progress, SendSnapshot& sending) {
+  constexpr std::uint64_t kTinyBytes = 4 << 10;
+  sending.asked = state.now;
+  sending.gap = SendSnapshot::Gap::kSuspected;
+  if (std::exchange(sending.has_nothing, false))
+    sending.sent_bytes = sending.acknowledged_bytes = 0;
+  if (sending.file.size_bytes <= std::min(kTinyBytes, state.options.snapshot_chunk_bytes))
+    sending.sent_bytes = sending.acknowledged_bytes;
+  if (sending.sent_bytes > sending.acknowledged_bytes && progress.answers(state.now))
+    send_part(state, progress, sending.file, sending.sent_bytes - 1, 1);
+}
+
+void fill_gap(const State& state, SendSnapshot& sending, const SnapshotAccepted& reply) {
+  using enum SendSnapshot::Gap;
+  if (sending.gap == kFilled || !reply.gap.value_or(sending.gap == kSuspected)) return;
+  sending.gap = kFilled;
+  sending.sent_bytes = sending.acknowledged_bytes;
+  set_window(state, sending, sending.window_bytes / 2);
 }
 
 void send_chunk(State& state, Leader& leader, Progress& progress, SendSnapshot& sending) {
   const std::uint64_t left = sending.file.size_bytes - sending.sent_bytes;
   const std::uint64_t bytes = std::min(left, state.options.snapshot_chunk_bytes);
-  Message message{.from = state.self,
-                  .from_boot = state.boot,
-                  .to = progress.peer,
-                  .term = state.term(),
-                  .body = InstallSnapshot{.file = sending.file, .offset = sending.sent_bytes}};
-  state.output.snapshot_chunks.push_back({std::move(message), bytes});
+  send_part(state, progress, sending.file, sending.sent_bytes, bytes);
   sending.sent_bytes += bytes;
   progress.chunk_sent = state.now;
   leader.chunk_due = std::max(leader.chunk_due, state.now) + state.options.time_to_send(bytes);
@@ -111,7 +177,7 @@ void keep_log(const State& state, Progress& progress) {
     return;
   }
   const bool lacks = progress.match < state.snapshots.newest().position.index;
-  const bool answers = progress.heard_within(state.options.election_timeout, state.now);
+  const bool answers = progress.answers(state.now);
   // Until the follower has answered a new leader, `next` is the end of the leader's own log.
   if (!ample || !lacks || !answers || progress.next.previous() < base) return;
   progress.kept_log = KeptLog{std::max(progress.match, base)};
@@ -161,7 +227,9 @@ void begin_snapshot(State& state, Progress& progress) {
   ANCHOR_ASSERT(!state.snapshots.empty());
   ANCHOR_ASSERT(progress.next <= state.log.base().index || progress.snapshot_wanted > Index());
   const SnapshotFile& file = state.snapshots.newest();
-  progress.state = SendSnapshot{.file = file, .resent = state.now};
+  SendSnapshot sending{.file = file, .asked = state.now, .measured_from = state.now};
+  set_window(state, sending, 4 * state.options.snapshot_chunk_bytes);
+  progress.state = sending;
   progress.kept_log = KeptLog{.after = file.position.index, .sent_snapshot = true};
   state.snapshots.request_compaction();
   progress.progressed = state.now;
@@ -170,13 +238,9 @@ void begin_snapshot(State& state, Progress& progress) {
 
 void send_snapshot(State& state, Leader& leader, Progress& progress) {
   auto& sending = std::get<SendSnapshot>(progress.state);
-  if (state.now >= resending_due(state, progress, sending)) {
-    if (std::exchange(sending.has_nothing, false)) sending.acknowledged_bytes = 0;
-    sending.sent_bytes = sending.acknowledged_bytes;
-    sending.resent = state.now;
-  }
-  while (window_open(state, sending) && leader.chunk_due <= state.now &&
-         has_turn(state, leader, progress)) {
+  if (state.now >= question_due(state, progress, sending))
+    ask_for_progress(state, progress, sending);
+  while (window_open(sending) && leader.chunk_due <= state.now && has_turn(leader, progress)) {
     send_chunk(state, leader, progress, sending);
   }
 }
@@ -221,11 +285,11 @@ void handle_snapshot_accepted(State& state, Progress& progress, const SnapshotAc
   auto* sending = std::get_if<SendSnapshot>(&progress.state);
   if (sending == nullptr || reply.position != sending->file.position) return;
   const std::uint64_t received = std::min(reply.received_bytes, sending->file.size_bytes);
-  if (received == sending->acknowledged_bytes) return;
+  if (received == sending->acknowledged_bytes) return fill_gap(state, *sending, reply);
   if (received < sending->acknowledged_bytes && received != 0) return;
   if (received == 0) {
     // Either the follower found the file damaged and is starting over, or this reply is stale.
-    // Restart from zero only if no progress is reported before the resend timeout.
+    // Restart from zero only if no progress is reported before the next question is due.
     if (std::exchange(sending->has_nothing, true)) return;
     const bool whole = sending->acknowledged_bytes == sending->file.size_bytes;
     // The first time, the file may have been damaged in transit; the second time, probably on this
@@ -237,6 +301,8 @@ void handle_snapshot_accepted(State& state, Progress& progress, const SnapshotAc
   sending->has_nothing = false;
   sending->acknowledged_bytes = received;
   sending->sent_bytes = std::max(sending->sent_bytes, received);
+  sending->gap = SendSnapshot::Gap::kUnexpected;
+  fit_window(state, progress, *sending);
 }
 
 std::optional<Instant> snapshot_deadline(const State& state, const Leader& leader) {
@@ -245,8 +311,8 @@ std::optional<Instant> snapshot_deadline(const State& state, const Leader& leade
   for (const auto& [id, progress] : leader.followers) {
     const auto* sending = std::get_if<SendSnapshot>(&progress.state);
     if (sending == nullptr) continue;
-    const Instant next = window_open(state, *sending) ? std::max(leader.chunk_due, state.now)
-                                                      : resending_due(state, progress, *sending);
+    const Instant next = window_open(*sending) ? std::max(leader.chunk_due, state.now)
+                                               : question_due(state, progress, *sending);
     due = std::min(due.value_or(next), next);
   }
   return due;
@@ -307,11 +373,12 @@ void handle_install_snapshot(State& state, const Follower& follower,
 }
 
 void snapshot_written(State& state, const Role& role, const SnapshotFile& file,
-                      std::uint64_t received_bytes) {
+                      std::uint64_t received_bytes, std::uint64_t offset) {
   const auto* follower = std::get_if<Follower>(&role);
   if (state.snapshots.receiving() != file || follower == nullptr || !follower->leader) return;
-  state.send(*follower->leader,
-             SnapshotAccepted{.position = file.position, .received_bytes = received_bytes});
+  state.send(*follower->leader, SnapshotAccepted{.position = file.position,
+                                                 .received_bytes = received_bytes,
+                                                 .gap = offset > received_bytes});
 }
 
 bool install_snapshot(State& state, Role& role, const SnapshotFile& file,

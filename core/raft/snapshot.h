@@ -15,7 +15,7 @@ bool wants_snapshot(State& state, const Progress& progress);
 // Requires: the follower's next entry is compacted, or the follower asks for a snapshot.
 void begin_snapshot(State& state, Progress& progress);
 // Sends chunks while the window and the rate limit allow, unless another follower has waited
-// longer. After a silence, sends the unacknowledged part again.
+// longer. After a silence, asks the follower how much it has.
 void send_snapshot(State& state, Leader& leader, Progress& progress);
 // Continues with log entries after the follower's last one. Requires: it was being sent a snapshot.
 void end_snapshot(State& state, Progress& progress);
@@ -32,9 +32,9 @@ std::optional<Instant> snapshot_deadline(const State& state, const Leader& leade
 
 void handle_install_snapshot(State& state, const Follower& follower,
                              const InstallSnapshot& request);
-// Call when the first `received_bytes` of the file are written.
+// Call when the first `received_bytes` of the file are written, after a part at `offset`.
 void snapshot_written(State& state, const Role& role, const SnapshotFile& file,
-                      std::uint64_t received_bytes);
+                      std::uint64_t received_bytes, std::uint64_t offset);
 // Call when a snapshot from a leader is durable. Returns whether the state machine must continue
 // from it: it is ahead of the commit index, or this server needs it because its own state is wrong.
 bool install_snapshot(State& state, Role& role, const SnapshotFile& file,

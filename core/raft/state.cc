@@ -68,6 +68,7 @@ void State::enter_term(Term entered) {
   ANCHOR_ASSERT(entered > term());
   hard_state.term = entered;
   hard_state.vote.reset();
+  ++terms_without_leader;
   writes.hard_state_changed();
 }
 
@@ -97,10 +98,6 @@ void State::commit(Index index) {
 
 Duration State::random_election_timeout() {
   return random.between(options.election_timeout, 2 * options.election_timeout);
-}
-
-Instant State::election_deadline(Duration patience) const {
-  return std::max(now + patience, promise.until);
 }
 
 }  // namespace anchor::raft

@@ -20,6 +20,7 @@
 #include "core/raft/types/step.h"
 #include "core/raft/upkeep/disk_writes.h"
 #include "core/raft/upkeep/kept_snapshots.h"
+#include "core/raft/upkeep/measurements.h"
 #include "core/raft/upkeep/member_records.h"
 #include "core/raft/upkeep/mending.h"
 #include "core/raft/upkeep/shortage.h"
@@ -33,6 +34,12 @@ struct Promise {
   // Nullopt after a restart, because the leader's identity is not stored.
   std::optional<Peer> leader{};
   Instant until{};
+};
+
+// A server that has handed leadership over is not chosen again before `until` (placement.h).
+struct Rest {
+  Instant until{};
+  Duration next = std::chrono::minutes(10);
 };
 
 // The state of a server in every role (dissertation figure 3.1), and the current step's output.
@@ -62,6 +69,14 @@ struct State {
   Promise promise{};
   // A committed configuration has removed this server permanently, so it does not campaign.
   bool removed = false;
+
+  // For slow links, disks and processes (waits.h, placement.h).
+  Measurements measurements;
+  // The election timeout in force. Invariant: not below the configured one.
+  Duration timeout = options.election_timeout;
+  // The number of terms that this server has entered since it last knew a leader.
+  std::uint64_t terms_without_leader = 0;
+  Rest rest{};
 
   // For faults that the paper excludes. Without such faults, these decide nothing.
   Mending mending;
@@ -106,10 +121,6 @@ struct State {
 
   // Returns a random time from [T, 2T) (dissertation 3.4).
   Duration random_election_timeout();
-  // Returns when to campaign: `patience` from now, or when this server's promise to a leader ends,
-  // whichever is later. The promise also forbids this server to vote for itself.
-  Instant election_deadline(Duration patience) const;
-  Instant random_election_deadline() { return election_deadline(random_election_timeout()); }
 
   // Returns whether the applied state is known to be wrong, or was dropped, and must be replaced by
   // another server's snapshot. This server still votes and replicates, because its log is right.
@@ -141,7 +152,8 @@ struct Follower {
   Instant reached{};
   // Nullopt only until the first step, which sets the time.
   std::optional<Instant> election_deadline{};
-  // How long this server waits for the leader's next message; a new random time for each leader.
+  // How long this server waits for the leader's next message, before it is stretched (waits.h). It
+  // is a new random time for each leader and each vote.
   Duration patience{};
   // The log matches this leader's up to this entry. No entry up to here is cut in this term.
   Index verified{};
@@ -158,16 +170,28 @@ struct Candidate {
   bool pre_vote = true;
   // This campaign was started by the leader's TimeoutNow.
   bool transfer = false;
+  // An operator has named this server.
+  bool chosen = false;
   std::set<ServerId> granted{};
   // Nullopt until its own vote is durable. The requests for votes wait for that too.
   std::optional<Instant> election_deadline{};
+  // When its requests for votes were sent.
+  Instant asked{};
 };
 
 // A leadership transfer (dissertation 3.10). The leader accepts no proposals until the target leads
 // or the deadline has passed.
 struct Transfer {
+  enum class Cause : std::uint8_t {
+    kChosen,    // an operator has named the target
+    kSentAway,  // an operator or a shutdown wants any other leader
+    kUnfit,     // the leader is stalled, starved or far away
+    kOther,
+  };
+
   ServerId target;
   Instant deadline;
+  Cause cause = Cause::kOther;
   // TimeoutNow was sent.
   bool asked = false;
 };
@@ -185,13 +209,15 @@ struct Leader {
 
   // Call when the followers, or what they have reported, may have changed.
   void notice_shortages(State& state) {
-    shortage.update({state.configuration(), state.shortage, followers,
-                     state.now - state.options.election_timeout},
+    shortage.update({state.configuration(), state.shortage, followers, state.now - state.timeout},
                     state.term(), state.output.events);
   }
 
   Followers followers{};
   Instant heartbeat_due{};
+  // How much longer than its timeout a follower may take for its first answer, which may wait for a
+  // write of its hard state.
+  Duration grace{};
   // When to send the commit index in a heartbeat, unless another AppendEntries carries it first.
   std::optional<Instant> commit_notice_due{};
   // The no-op entry of this term. Reads wait until it is committed.
@@ -218,6 +244,11 @@ struct Leader {
   bool refused_as_outdated = false;
   // When an unfit leader may next try to transfer its leadership.
   Instant next_transfer_attempt{};
+  // No move for priority or speed begins before then, after an operator's choice or a failed move.
+  Instant stays_until{};
+  int moves_tried = 0;
+  // In how many more rounds of pings a better voter was found than was not.
+  int outdone = 0;
   // When to update the member records next.
   Instant member_records_due{};
 };

@@ -3,48 +3,27 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/assert.h"
+#include "core/raft/placement.h"
+#include "core/raft/waits.h"
 
 namespace anchor::raft {
 namespace {
 
-// Returns whether the follower answers, acknowledges entries promptly, and would be fit to lead.
-bool prepared(const State& state, const Progress& progress) {
-  const Duration patience = state.options.election_timeout;
-  if (progress.snapshot_wanted > Index() || progress.being_repaired) return false;
-  const auto* replicating = std::get_if<Replicate>(&progress.state);
-  return replicating != nullptr && state.now - progress.last_heard < patience / 2 &&
-         (replicating->in_flight.empty() ||
-          state.now - replicating->in_flight.front().sent < patience / 2);
-}
-
-bool is_incoming_voter(const State& state, const ServerId& id) {
-  return std::ranges::binary_search(state.configuration().voters, id);
-}
-
-// Returns null if no other voter is prepared.
-const Progress* best_prepared(const State& state, const Leader& leader) {
-  const Progress* best = nullptr;
-  for (const auto& [id, progress] : leader.followers) {
-    if (!is_incoming_voter(state, id) || !prepared(state, progress)) continue;
-    if (best == nullptr || progress.match > best->match) best = &progress;
-  }
-  return best;
-}
-
-// Returns why another member should lead; nullopt if this leader is fit to.
-std::optional<std::string> unfit(const State& state, const Leader& leader) {
-  if (state.needs_snapshot()) return "this server's data differs from the majority's";
-  if (state.disk_stalls()) return "this server's disk is stalled";
-  if (leader.refused_as_outdated) return "a member refuses this server's process as outdated";
-  return std::nullopt;
+void begin_rest(State& state, Transfer::Cause cause) {
+  constexpr Duration kLongestRest = std::chrono::days(30);
+  Rest& rest = state.rest;
+  if (cause == Transfer::Cause::kSentAway)
+    rest.until = std::max(rest.until, state.now + kOperatorsChoiceLasts);
+  // A second attempt at the same transfer does not count again.
+  if (cause != Transfer::Cause::kUnfit || state.now < rest.until) return;
+  rest = {.until = state.now + rest.next, .next = std::min(2 * rest.next, kLongestRest)};
 }
 
 }  // namespace
 
-std::expected<ServerId, AdminRefused> begin_transfer(State& state, Leader& leader,
-                                                     const std::optional<ServerId>& target,
-                                                     const std::string& reason) {
+std::expected<ServerId, AdminRefused> request_transfer(State& state, Leader& leader,
+                                                       const std::optional<ServerId>& target,
+                                                       const std::string& reason) {
   if (leader.transfer) {
     if (!target || *target == leader.transfer->target) return leader.transfer->target;
     return refused(AdminRefusal::kChangeInProgress,
@@ -52,16 +31,17 @@ std::expected<ServerId, AdminRefused> begin_transfer(State& state, Leader& leade
   }
   const Progress* to = nullptr;
   if (!target) {
-    to = best_prepared(state, leader);
+    to = best_successor(state, leader);
     if (to == nullptr) return refused(AdminRefusal::kNotReady, "no other voter answers promptly");
   } else if (*target == state.self.id) {
+    leader.stays_until = state.now + kOperatorsChoiceLasts;
     return *target;
   } else {
     to = leader.follower(*target);
     if (to == nullptr) {
       return refused(AdminRefusal::kNotFound, "there is no member " + target->name());
     }
-    if (!is_incoming_voter(state, *target)) {
+    if (!std::ranges::binary_search(state.configuration().voters, *target)) {
       return refused(AdminRefusal::kNotReady, target->name() + " is not a voter");
     }
     if (to->snapshot_wanted > Index()) {
@@ -69,14 +49,25 @@ std::expected<ServerId, AdminRefused> begin_transfer(State& state, Leader& leade
     }
     if (to->being_repaired)
       return refused(AdminRefusal::kNotReady, target->name() + " is being repaired");
-    if (!prepared(state, *to)) {
+    if (!is_prepared(state, leader, *to)) {
       return refused(AdminRefusal::kNotReady, target->name() + " does not answer promptly");
     }
   }
-  leader.transfer =
-      Transfer{.target = to->peer.id, .deadline = state.now + state.options.election_timeout};
-  state.output.events.push_back(TransferStarted{state.term(), to->peer.id, reason});
+  start_transfer(state, leader, *to, target ? Transfer::Cause::kChosen : Transfer::Cause::kSentAway,
+                 reason);
   return to->peer.id;
+}
+
+// The target must store the last entries, and then its vote.
+void start_transfer(State& state, Leader& leader, const Progress& to, Transfer::Cause cause,
+                    const std::string& reason) {
+  const Duration sync = state.writes.sync_time().peak(state.now);
+  const Fitness* fitness = state.measurements.fitness(to.peer.id, state.now);
+  const Duration vote = DiskWrites::kSyncsOfVote * (fitness != nullptr ? fitness->sync_time : sync);
+  const Duration writes = std::min(2 * (to.acknowledging.peak(state.now) + vote), kLongestDiskWait);
+  leader.transfer =
+      Transfer{.target = to.peer.id, .deadline = state.now + to.timeout + writes, .cause = cause};
+  state.output.events.push_back(TransferStarted{state.term(), to.peer.id, reason});
 }
 
 void advance_transfer(State& state, Leader& leader) {
@@ -98,23 +89,14 @@ void advance_transfer(State& state, Leader& leader) {
   if (waits && state.commit_index < state.log.last().index) return;
   transfer.asked = true;
   leader.lease_given_up = true;
-  state.send(target->peer, TimeoutNow{});
+  state.send(target->peer, TimeoutNow{.chosen = transfer.cause == Transfer::Cause::kChosen});
+  begin_rest(state, transfer.cause);
 }
 
 bool is_transfer_vote_request(const State& state, const Role& role, const Message& message) {
   const auto* request = std::get_if<RequestVote>(&message.body);
   return std::holds_alternative<Leader>(role) && request != nullptr && request->transfer &&
          message.term > state.term() && !state.removal_index(message.from);
-}
-
-void hand_over_if_unfit(State& state, Leader& leader) {
-  if (leader.transfer || state.now < leader.next_transfer_attempt) return;
-  const auto reason = unfit(state, leader);
-  if (!reason) return;
-  leader.next_transfer_attempt = state.now + 4 * state.options.election_timeout;
-  // Fails if no other voter is prepared.
-  if (!begin_transfer(state, leader, std::nullopt, *reason)) return;
-  if (std::exchange(leader.refused_as_outdated, false)) state.trust.mark_yielded();
 }
 
 }  // namespace anchor::raft

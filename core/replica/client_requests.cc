@@ -118,7 +118,7 @@ bool ClientRequests::add(const ReplicaState& replica, const ClientRequest& input
     request.reads_lease = !query->keep_alive;
   const bool delayed = writes(request) && replica.writes_delayed_until();
   const Instant patience =
-      leader_answers && !delayed ? input.deadline : now + replica.options.leader_wait;
+      leader_answers && !delayed ? input.deadline : now + replica.leader_wait();
   request.expires = std::min(input.deadline, patience);
   bytes_.add(input.caller.sender, request.counted_bytes());
   if (!for_lock) counts_.add(input.caller.sender, 1);
@@ -149,6 +149,7 @@ const ClientRequests::Request* ClientRequests::find(RequestId id) const {
 // A follower sends little more than the leader admits. The rest waits here, where the clients are
 // known, and can still be dropped.
 bool ClientRequests::is_open(const ReplicaState& replica, Lane lane) const {
+  if (!window_.is_open()) return false;
   if (replica.raft.is_leader()) return replica.admits(lane);
   return sent_work_[lane] <= (lane == Lane::kLong ? 0 : replica.options.unapplied_work / 2);
 }
@@ -161,11 +162,11 @@ std::optional<ClientRequests::Unsent> ClientRequests::take_unsent(const ReplicaS
     unsent.pop_front();
     if (found == nullptr) continue;
     Request& request = *found;
-    if (!writes(request)) return hand_over(id, request);
+    if (!writes(request)) return hand_over(id, request, replica.now);
     const Sender& sender = request.caller.sender;
     request.lane = replica.unapplied.lane_of(request.cost);
     if (!queued_.is_ahead_of(sender, request.lane) && is_open(replica, request.lane))
-      return hand_over(id, request);
+      return hand_over(id, request, replica.now);
     queued_.push({id.value(), sender, request.lane, request.cost.work});
     request.queued_at = replica.now;
     // A write that is sent at the last moment would have an unknown outcome.
@@ -177,11 +178,16 @@ std::optional<ClientRequests::Unsent> ClientRequests::take_unsent(const ReplicaS
 std::optional<ClientRequests::Unsent> ClientRequests::take_due(Lane lane, Instant now) {
   const RequestId id(queued_.pop(lane));
   if (take_turn(id, now) == nullptr) return std::nullopt;
-  return hand_over(id, *requests_.find(id.value()));
+  Request& request = *requests_.find(id.value());
+  if (now + window_.time_for(request.command_bytes()) * 5 / 4 <= request.deadline)
+    return hand_over(id, request, now);
+  reply(id, NotApplied{Refusal::kOverloaded}, now);
+  return std::nullopt;
 }
 
-ClientRequests::Unsent ClientRequests::hand_over(RequestId id, Request& request) {
+ClientRequests::Unsent ClientRequests::hand_over(RequestId id, Request& request, Instant now) {
   request.handed_over = true;
+  request.ticket = window_.enter(request.command_bytes(), now);
   set_expiry(id, request, request.deadline);
   return {{std::get<raft::Proposal>(request.body), request.caller, request.lane, request.cost}, id};
 }
@@ -221,8 +227,9 @@ void ClientRequests::await_leader(const ReplicaState& replica, RequestId id) {
   if (request.wanted_until <= replica.now)
     return reply(id, NotApplied{Refusal::kOverloaded}, replica.now);
   end_forwarding(id, request);
+  window_.cancel(request.ticket);
   request.handed_over = false;
-  set_expiry(id, request, std::min(request.deadline, replica.now + replica.options.leader_wait));
+  set_expiry(id, request, std::min(request.deadline, replica.now + replica.leader_wait()));
   (writes(request) ? unsent_writes_ : unsent_others_).push_back(id);
 }
 
@@ -249,6 +256,7 @@ bool ClientRequests::send_plain(RequestId id, Request& request, Instant now) {
   payload = kv::encode_command(*command);
   request.cost.saved_bytes = 0;
   bytes_.add(request.caller.sender, request.counted_bytes());
+  window_.cancel(request.ticket);
   request.handed_over = false;
   unsent_writes_.push_back(id);
   return true;
@@ -264,6 +272,8 @@ void ClientRequests::reply(RequestId id, Outcome&& outcome, Instant now) {
     if (found->queued_at && !found->handed_over && writes(*found))
       queued_.erase(id.value(), found->caller.sender, found->lane);
     end_forwarding(id, *found);
+    if (std::holds_alternative<NotApplied>(outcome)) window_.cancel(found->ticket);
+    window_.finish(found->ticket, now);
     erase_expiry({found->expires, id});
     bytes_.remove(found->caller.sender, found->counted_bytes());
     if (!Locks::is_internal_request(id)) counts_.remove(found->caller.sender, 1);

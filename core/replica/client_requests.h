@@ -17,6 +17,7 @@
 #include "core/replica/locks.h"
 #include "core/replica/replica_io.h"
 #include "core/replica/replica_state.h"
+#include "core/replica/write_window.h"
 
 namespace anchor {
 
@@ -59,6 +60,7 @@ class ClientRequests {
     Instant wanted_until = Instant::max();
     // As in ClientRequest.
     kv::SharedDictionary dictionary{};
+    WriteWindow::Ticket ticket{};
 
     std::size_t command_bytes() const {
       const auto* proposal = std::get_if<raft::Proposal>(&body);
@@ -95,7 +97,7 @@ class ClientRequests {
     return queued_.clients_in(lane) > 0 && is_open(replica, lane);
   }
   bool has_queued() const { return queued_.size() > 0; }
-  // Returns that write; nullopt if it is no longer wanted. Requires: has_due().
+  // Returns that write; nullopt if it is no longer wanted, or would time out. Requires: has_due().
   std::optional<Unsent> take_due(Lane lane, Instant now);
   // Call when a taken request is forwarded, under this sequence number.
   void forwarded(RequestId id, std::uint64_t sequence);
@@ -157,7 +159,7 @@ class ClientRequests {
   bool has_room_for(const ReplicaOptions& options, const ClientRequest& input) const;
   bool add_for_lock(const ReplicaState& replica, const ClientRequest& input);
   bool is_open(const ReplicaState& replica, Lane lane) const;
-  Unsent hand_over(RequestId id, Request& request);
+  Unsent hand_over(RequestId id, Request& request, Instant now);
   void end_forwarding(RequestId id, Request& request);
   bool send_plain(RequestId id, Request& request, Instant now);
   void add_expiry(const Expiry& expiry);
@@ -176,6 +178,7 @@ class ClientRequests {
   std::deque<RequestId> unsent_writes_;
   std::deque<RequestId> unsent_others_;
   WriteQueue queued_;
+  WriteWindow window_;
   // Of forwarded requests: their work, and when those whose clients have left are withdrawn.
   ByLane<std::uint64_t> sent_work_;
   Deadlines<RequestId> withdrawals_;

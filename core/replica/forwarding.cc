@@ -57,7 +57,7 @@ Sender sender_of(const raft::Message& message, const raft::ForwardRequest& reque
 
 bool LeaderContact::update(ReplicaState& replica, ClientRequests& requests) {
   const std::optional<raft::KnownLeader> leader = replica.raft.leader();
-  const Instant given_up = replica.now + replica.options.leader_wait;
+  const Instant given_up = replica.now + replica.leader_wait();
   // A message received after the connection was lost shows that the leader is reachable again.
   const auto* follower = std::get_if<raft::Follower>(&replica.raft.role());
   const bool heard = follower != nullptr && lost_leader_ && follower->heard > lost_leader_->at;
@@ -103,7 +103,7 @@ bool LeaderContact::leader_unreachable(const ReplicaState& replica) const {
   const auto* follower = std::get_if<raft::Follower>(&raft.role());
   return follower != nullptr && follower->leader &&
          raft.log().term_at(raft.commit_index()) == raft.term() &&
-         replica.now - follower->reached > 2 * replica.options.raft.election_timeout;
+         replica.now - follower->reached > 2 * raft.state().timeout;
 }
 
 // Limits the wait for answers from a deposed or unreachable leader, which may still answer.
@@ -213,12 +213,13 @@ void TakenForwards::begin(raft::Term term) {
   origins_.clear();
 }
 
-bool TakenForwards::take(const raft::Peer& origin, raft::Boot boot, std::uint64_t sequence) {
+bool TakenForwards::take(const raft::Peer& origin, raft::Boot boot, std::uint64_t sequence,
+                         bool is_query) {
   const auto found = origins_.try_emplace(origin, Origin{boot, {}}).first;
   Origin& newest = found->second;
   if (boot < newest.boot) return false;
   if (boot > newest.boot) newest = {boot, {}};
-  return newest.window.take(sequence);
+  return (is_query ? newest.queries : newest.window).take(sequence);
 }
 
 std::optional<ReceivedForwards::Received> ReceivedForwards::receive(
@@ -242,7 +243,9 @@ std::optional<ReceivedForwards::Received> ReceivedForwards::receive(
     if (!leads || !may_be_admitted) reply_to_forward(replica, origin, std::nullopt);
     return std::nullopt;
   }
-  if (!taken_.take(message.from, message.from_boot, request.sequence)) return std::nullopt;
+  const bool is_query = std::holds_alternative<raft::Query>(request.proposal);
+  if (!taken_.take(message.from, message.from_boot, request.sequence, is_query))
+    return std::nullopt;
   if (!leads) {
     // The request was never accepted, and this server will not lead in that term again.
     reply_to_forward(replica, origin, std::nullopt);
@@ -276,7 +279,7 @@ void ReceivedForwards::hold(ReplicaState& replica, Received request) {
   // A wait for other clients' work may use most of a request's time. Other waits may not end.
   constexpr Duration kWaitForTurn = 3s;
   const bool awaits_turn = !replica.raft.transferring() && !replica.writes_delayed_until();
-  expiries_.set(last_id_, replica.now + (awaits_turn ? kWaitForTurn : options.leader_wait));
+  expiries_.set(last_id_, replica.now + (awaits_turn ? kWaitForTurn : replica.leader_wait()));
   held_ids_.emplace(request.origin, last_id_);
   held_.emplace(last_id_, std::move(request));
 }

@@ -116,12 +116,15 @@ class TakenForwards {
   void begin(raft::Term term);
   // Returns whether a request from this origin was accepted in the term.
   bool knows(const raft::Peer& origin) const { return origins_.contains(origin); }
-  bool take(const raft::Peer& origin, raft::Boot boot, std::uint64_t sequence);
+  bool take(const raft::Peer& origin, raft::Boot boot, std::uint64_t sequence,
+            bool is_query = false);
 
  private:
   struct Origin {
     raft::Boot boot;
-    SequenceWindow window;
+    SequenceWindow window{};
+    // Any number of queries may overtake a command (core/raft/types/overtaking.h).
+    SequenceWindow queries{};
   };
 
   raft::Term term_;

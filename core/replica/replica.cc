@@ -218,7 +218,7 @@ void Replica::take(const SnapshotSaved& input) {
 }
 
 void Replica::take(const SnapshotWritten& input) {
-  state_.raft.snapshot_written(input.file, input.received_bytes);
+  state_.raft.snapshot_written(input.file, input.received_bytes, input.offset);
 }
 
 void Replica::take(const SnapshotReceived& input) {

@@ -157,6 +157,7 @@ struct SnapshotSaved {
 struct SnapshotWritten {
   raft::SnapshotFile file;
   std::uint64_t received_bytes = 0;
+  std::uint64_t offset = 0;  // of the part, which was ignored unless it was the next one
 };
 // A snapshot from the leader is complete and durable; the other fields are its contents.
 struct SnapshotReceived {

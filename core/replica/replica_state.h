@@ -104,6 +104,13 @@ struct ReplicaState {
   // Replaces the store. Later steps free the old one.
   void replace_store(kv::Store next) { unused_stores.add(std::exchange(store, std::move(next))); }
 
+  // Returns ReplicaOptions::leader_wait, which grows like the election timeout.
+  Duration leader_wait() const {
+    const Duration timeout = raft.state().timeout;
+    if (timeout == options.raft.election_timeout) return options.leader_wait;
+    return options.leader_wait * timeout.count() / options.raft.election_timeout.count();
+  }
+
   // Identifies this process in kv::Origin.
   std::uint64_t process() const { return mix64(options.seed) | 1; }
 

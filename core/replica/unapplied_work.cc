@@ -45,7 +45,7 @@ void UnappliedWork::applied(raft::Index index, Instant now) {
 bool UnappliedWork::admits_long(const raft::Raft& raft) const {
   if (applied_ < std::max(long_index_, inherited_)) return false;
   const Instant now = raft.state().now;
-  const Duration timeout = raft.state().options.election_timeout;
+  const Duration timeout = raft.state().timeout;
   if (now >= long_applied_ + (long_applied_ - long_appended_) + timeout) return true;
   return std::ranges::none_of(std::get<raft::Leader>(raft.role()).followers, [&](const auto& each) {
     return each.second.applies_late && now - each.second.last_heard < timeout;

@@ -3668,6 +3668,14 @@ components:
         http_address: {type: string}
         role: {$ref: '#/components/schemas/Role'}
         connected: {type: boolean}
+        reachable:
+          description: >-
+            Whether the member is connected and, between voters, has answered a ping of the last
+            seconds. Absent up to 0.4.0.
+          type: boolean
+        round_trip_us:
+          description: The measured round trip to the member; null if there is none.
+          $ref: '#/components/schemas/NumberOrNull'
         match_index:
           description: >-
             The index up to which the member's log is known to match the leader's; null unless this
@@ -3998,6 +4006,34 @@ components:
               next: {type: string, description: What to do; may be empty.}
               chosen: {type: boolean, description: It follows from the server's options.}
         diagnosis: {$ref: '#/components/schemas/Diagnosis'}
+        timing:
+          description: What a member has measured, and how long it waits. Absent up to 0.4.0.
+          type: object
+          required:
+            - configured_timeout_ms
+            - election_timeout_ms
+            - vote_wait_ms
+            - loop_lag_us
+            - starved
+            - recent_elections
+          properties:
+            configured_timeout_ms: {$ref: '#/components/schemas/Number'}
+            election_timeout_ms:
+              description: The election timeout in force, which slow links lengthen.
+              $ref: '#/components/schemas/Number'
+            vote_wait_ms:
+              description: The time that slow disks add to the wait for an election's result.
+              $ref: '#/components/schemas/Number'
+            loop_lag_us:
+              description: How late the server's timers usually are.
+              $ref: '#/components/schemas/Number'
+            starved: {type: boolean, description: The lag is 15 ms or more.}
+            recent_elections:
+              description: The elections of the last five minutes, without transfers.
+              $ref: '#/components/schemas/Number'
+        leader_priority:
+          description: The server's --leader-priority; absent if it is 0.
+          $ref: '#/components/schemas/Number'
         fsync_p99_us:
           description: The 99th percentile of the latency of commits to the disk.
           $ref: '#/components/schemas/Number'

@@ -51,6 +51,8 @@ Peer peer_of(const Json& json) {
             .match_index = number_if_any(json, "match_index"),
             .last_contact_ms = number_if_any(json, "last_contact_ms"),
             .connected = json.value("connected", Json()) != Json(false)};
+  peer.reachable = peer.connected && json.value("reachable", Json()) != Json(false);
+  peer.round_trip_us = number_if_any(json, "round_trip_us");
   const auto found = json.find("replication");
   if (found != json.end() && found->is_object()) {
     peer.replication = Replication{.state = text_in(*found, "state"),
@@ -59,6 +61,20 @@ Peer peer_of(const Json& json) {
                                    .total_bytes = number_if_any(*found, "total_bytes").value_or(0)};
   }
   return peer;
+}
+
+std::optional<Timing> timing_in(const Json& status) {
+  const auto found = status.find("timing");
+  if (found == status.end() || !found->is_object()) return std::nullopt;
+  const auto number = [&](const char* name) {
+    return std::min<std::uint64_t>(io::number_in(*found, name), UINT32_MAX);
+  };
+  return Timing{.configured_timeout_ms = number("configured_timeout_ms"),
+                .election_timeout_ms = number("election_timeout_ms"),
+                .vote_wait_ms = number("vote_wait_ms"),
+                .loop_lag_us = number("loop_lag_us"),
+                .starved = found->value("starved", Json()) == Json(true),
+                .recent_elections = number("recent_elections")};
 }
 
 Backup backup_of(const Json& json) {
@@ -141,6 +157,8 @@ std::optional<Status> parse_status(std::string_view text) {
                 .state_trusted = json.value("state_trusted", Json()) != Json(false),
                 .history_contradicts = json.value("history_contradicts", Json()) == Json(true),
                 .slow_disk = json.value("slow_disk", Json()) == Json(true)};
+  status.timing = timing_in(json);
+  status.leader_priority = number("leader_priority");
   status.overloaded_by = text_in(json, "overloaded_by");
   status.takeover = text_in(json, "takeover");
   status.has_cluster = !is_no_cluster(status.cluster_id);

@@ -32,7 +32,19 @@ struct Peer {
   std::optional<std::uint64_t> match_index{};  // known only to the leader
   std::optional<std::uint64_t> last_contact_ms{};
   bool connected = true;
+  bool reachable = true;  // from older versions, the same as `connected`
+  std::optional<std::uint64_t> round_trip_us{};
   std::optional<Replication> replication{};
+};
+
+// What a node has measured, and how long it waits because of that.
+struct Timing {
+  std::uint64_t configured_timeout_ms = 0;
+  std::uint64_t election_timeout_ms = 0;
+  std::uint64_t vote_wait_ms = 0;
+  std::uint64_t loop_lag_us = 0;
+  bool starved = false;
+  std::uint64_t recent_elections = 0;
 };
 
 // Something that a node's log warns of, for as long as it lasts.
@@ -91,6 +103,8 @@ struct Status {
   // Whether the node has committed writes that the leader's log contradicts.
   bool history_contradicts = false;
   bool slow_disk = false;
+  std::optional<Timing> timing{};
+  std::uint64_t leader_priority = 0;
   std::vector<Warning> warnings{};
   // What the repair of the node's damaged data waits for; empty if there is none.
   std::string repair{};

@@ -12,6 +12,7 @@
 #include "io/monitor/backup_age.h"
 #include "io/monitor/format.h"
 #include "io/monitor/quota_advice.h"
+#include "io/monitor/slowness.h"
 
 namespace anchor::monitor {
 namespace {
@@ -87,6 +88,7 @@ class Examination {
     look_at_leadership();
     look_at_empty();
     look_at_missing();
+    look_at_links();
     look_at_trust();
     look_at_change();
     look_at_digests();
@@ -95,6 +97,7 @@ class Examination {
     look_at_overload();
     if (auto quota = quota_finding(cluster_)) add(*std::move(quota));
     for (const Node& node : by_name_) look_at(node);
+    for (Finding& finding : slowness_findings(cluster_)) add(std::move(finding));
     look_at_warnings();
     const auto wrong = [](const Finding& finding) { return finding.tone != Tone::kAccent; };
     if (found_.health == Health::kHealthy && std::ranges::any_of(found_.findings, wrong)) {
@@ -239,6 +242,17 @@ class Examination {
       add(missing.empty() ? Tone::kBad : Tone::kWarning,
           found_.leader_id + " leads and does not hear " + listed(unheard) + then, kCheckNetwork);
     }
+  }
+
+  // Without a leader, look_at_leadership() has named the missing votes.
+  void look_at_links() {
+    if (found_.quorum.cut_links.empty() || found_.leader_id.empty()) return;
+    std::string text;
+    for (const auto& [one, other] : found_.quorum.cut_links) {
+      text += text.empty() ? one + " and " + other + " cannot reach each other"
+                           : ", nor can " + one + " and " + other;
+    }
+    add(Tone::kWarning, text + "; " + consequence(found_.quorum), kCheckNetwork);
   }
 
   // Returns the voter that lacks the fewest votes; null if a voter lacks none or does not report

@@ -29,6 +29,9 @@ inline constexpr Duration kHistory = 60s;
 // The leader hears a healthy follower many times within this period.
 inline constexpr std::uint64_t kSilentMs = 2000;
 
+// The period over which a node counts elections.
+inline constexpr Duration kRecentElections = std::chrono::minutes(5);
+
 // A node's activity at one time.
 struct Sample {
   Instant at{};

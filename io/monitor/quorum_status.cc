@@ -1,6 +1,7 @@
 #include "io/monitor/quorum_status.h"
 
 #include <algorithm>
+#include <bit>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -49,6 +50,46 @@ const Node* vote_taker(const Cluster& cluster, const Node& voter) {
   return found == cluster.nodes().end() ? nullptr : &*found;
 }
 
+// Returns whether the node says that it cannot reach the other one. A node that has just started
+// has not tried yet.
+bool misses(const Node* node, std::string_view other) {
+  constexpr std::uint64_t kStartMs = 3000;
+  if (node == nullptr || !node->answers() || node->status->uptime_ms.value_or(0) < kStartMs)
+    return false;
+  const Peer* const peer = node->status->peer(other);
+  return peer != nullptr && !peer->reachable;
+}
+
+// A leader needs links to a majority, counting itself. Bit j of `links[i]` says that server i
+// reaches server j. Returns the fewest failures after which no server has such links.
+int fatal_failures(const std::vector<std::uint32_t>& links, int majority) {
+  int fewest = static_cast<int>(links.size());
+  for (std::uint32_t failed = 0; failed < 1U << links.size(); ++failed) {
+    bool can_lead = false;
+    for (std::size_t i = 0; i < links.size(); ++i)
+      can_lead |= (failed >> i & 1) == 0 && std::popcount(links[i] & ~failed) >= majority;
+    if (!can_lead) fewest = std::min(fewest, std::popcount(failed));
+  }
+  return fewest;
+}
+
+void count_cut_links(const Cluster& cluster, const std::vector<std::string>& up, Quorum& quorum) {
+  constexpr std::size_t kMostVoters = 15;  // the search doubles with each one
+  if (up.size() > kMostVoters) return;
+  std::vector<std::uint32_t> links(up.size(), (1U << up.size()) - 1);
+  for (std::size_t i = 0; i < up.size(); ++i) {
+    for (std::size_t j = i + 1; j < up.size(); ++j) {
+      if (!misses(cluster.node(up[i]), up[j]) || !misses(cluster.node(up[j]), up[i])) continue;
+      quorum.cut_links.emplace_back(up[i], up[j]);
+      links[i] &= ~(1U << j);
+      links[j] &= ~(1U << i);
+    }
+  }
+  if (quorum.cut_links.empty() || quorum.tolerates() <= 0) return;
+  quorum.lost_to_cuts =
+      quorum.tolerates() - std::max(0, fatal_failures(links, quorum.majority()) - 1);
+}
+
 }  // namespace
 
 const Node* heard_by(const Cluster& cluster, const Node& node) {
@@ -83,13 +124,11 @@ std::vector<Quorum> quorums_of(const Cluster& cluster) {
   std::vector<Quorum> quorums;
   for (const auto& [set, voters] : voter_sets(cluster)) {
     Quorum& quorum = quorums.emplace_back(static_cast<int>(voters.size()), 0, set);
-    for (const std::string& id : voters) {
-      if (takes_part(cluster, id)) {
-        ++quorum.up;
-      } else {
-        quorum.missing.push_back(id);
-      }
-    }
+    std::vector<std::string> up;
+    for (const std::string& id : voters)
+      (takes_part(cluster, id) ? up : quorum.missing).push_back(id);
+    quorum.up = static_cast<int>(up.size());
+    count_cut_links(cluster, up, quorum);
   }
   std::ranges::stable_sort(quorums, {}, &Quorum::tolerates);
   return quorums;

@@ -2,6 +2,7 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "io/monitor/known_cluster.h"
@@ -14,10 +15,14 @@ struct Quorum {
   int up = 0;
   std::string_view set{};              // "old " or "new " in a joint configuration, otherwise empty
   std::vector<std::string> missing{};  // the voters that are not up
+  // The pairs of voters that are up and cannot reach each other, and how many failures fewer are
+  // tolerated because of them.
+  std::vector<std::pair<std::string, std::string>> cut_links{};
+  int lost_to_cuts = 0;
 
   int majority() const { return voters / 2 + 1; }
   // Returns how many more voters may fail before writes stop; negative if they have stopped.
-  int tolerates() const { return up - majority(); }
+  int tolerates() const { return up - majority() - lost_to_cuts; }
 };
 
 // Returns the set of voters or, in a joint configuration, the old and the new set, beginning with

@@ -40,8 +40,10 @@ struct PeerTransportOptions {
   // Maximum bytes that wait for a peer or are in flight to it. Beyond it, the oldest waiting
   // messages are dropped.
   std::size_t queue_bytes = 64 << 20;
-  // Maximum calls in flight to a peer.
-  std::size_t calls_in_flight = 16;
+  // Maximum calls in flight to a peer. Further messages wait for up to a round trip.
+  std::size_t calls_in_flight = 128;
+  // Several messages share a call up to this size. None of them counts until all have arrived.
+  std::size_t batch_bytes = 256 << 10;
   // Maximum incoming connections. A further one replaces the oldest that has had no handshake, or
   // is closed if there is none.
   std::size_t connections = 64;
@@ -64,7 +66,11 @@ struct PeerHello {
   bool requires_tls = false;        // its peer port admits only certified servers
   bool makes_reports = false;
   bool log_end_unknown = false;
+  bool takes_heartbeats = false;
 
+  bool is_of_same_process(const PeerHello& other) const {
+    return peer == other.peer && boot == other.boot && start_number == other.start_number;
+  }
   raft::ServerStart start() const {
     return {.peer = peer,
             .boot = boot,

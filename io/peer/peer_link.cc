@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/codec/format_versions.h"
+#include "core/raft/types/overtaking.h"
 #include "core/wire/flat_message.h"
 #include "io/peer/peer_reception.h"
 #include "io/peer/peer_wire.h"
@@ -45,6 +46,7 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
     auto request = gate_.gate().handshakeRequest();
     write_hello(*link_.context_.membership, request.initHello());
     request.setReceiver(link_.peer_.name().c_str());
+    request.setForHeartbeats(link_.first_ != nullptr);
     return request.send().then([this](capnp::Response<proto::Gate::HandshakeResults>&& response) {
       if (const std::string reason = objection(response); !reason.empty()) {
         refused(response, reason);
@@ -61,6 +63,7 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
   bool plain() const { return gate_.stream().tls() == nullptr; }
   const Certificate* certificate() const { return gate_.stream().certificate(); }
   void give_up() { call_failed_->fulfill(); }
+  const PeerHello& welcome() const { return welcome_; }
   // The cluster's level may have risen since the handshake.
   bool knows_level() const { return welcome_.feature_level >= link_.context_.required_level; }
 
@@ -74,10 +77,7 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
   PeerReception* reception() const {
     for (PeerReception* each : link_.context_.receptions) {
       const auto& sender = each->sender();
-      if (sender && sender->peer == welcome_.peer && sender->boot == welcome_.boot &&
-          sender->start_number == welcome_.start_number) {
-        return each;
-      }
+      if (sender && !each->for_heartbeats() && sender->is_of_same_process(welcome_)) return each;
     }
     return nullptr;
   }
@@ -133,6 +133,11 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
       return std::string(wire::as_text(response.getRefusal()));
     }
     const PeerHello hello = read_hello(response.getWelcome());
+    if (const PeerLink* first = link_.first_;
+        first != nullptr &&
+        (!first->connected() || !first->connection_->welcome_.is_of_same_process(hello))) {
+      return "it is not the process of the first connection";
+    }
     const std::string wrong = impostor(hello);
     return wrong.empty() ? level_mismatch(link_.context_, link_.peer_, hello.feature_level) : wrong;
   }
@@ -151,7 +156,7 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
   }
 
   void refused(const proto::Gate::HandshakeResults::Reader& response, const std::string& reason) {
-    if (link_.context_.closing) return;
+    if (!link_.reports()) return;
     const raft::Index removed_at(response.getRemovedAt());
     const PeerHello peer = read_hello(response.getWelcome());
     const auto start = read_start_refusal(response.getStart());
@@ -180,11 +185,13 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
   kj::TaskSet calls_;
 };
 
-PeerLink::PeerLink(PeerContext& context, raft::ServerId peer, std::string address)
+PeerLink::PeerLink(PeerContext& context, raft::ServerId peer, std::string address,
+                   const PeerLink* first)
     : Flushable(context.port),
       context_(context),
       peer_(std::move(peer)),
       address_(std::move(address)),
+      first_(first),
       backoff_(context.options.backoff_min),
       task_(keep_connected().eagerlyEvaluate(nullptr)) {}
 
@@ -205,12 +212,17 @@ kj::Promise<void> PeerLink::keep_connected() {
 }
 
 void PeerLink::peer_has_connected(raft::Boot boot) {
-  if (std::exchange(peer_boot_, boot) == boot) return;
+  if (std::exchange(peer_boot_, boot) != boot) end_backoff();
+}
+
+void PeerLink::end_backoff() {
   backoff_ = context_.options.backoff_min;
   if (end_backoff_.get() != nullptr) end_backoff_->fulfill();
 }
 
 kj::Promise<void> PeerLink::connect_once() {
+  // An older version would take a second connection for the replacement of the first.
+  if (first_ != nullptr && !first_->takes_heartbeats()) return kj::READY_NOW;
   kj::Timer& timer = context_.port.timer();
   return timer.timeoutAfter(to_kj(context_.options.connect_timeout), dial_peer(context_, address_))
       .then([this](kj::Own<KjStream>&& stream) {
@@ -220,19 +232,26 @@ kj::Promise<void> PeerLink::connect_once() {
             .timeoutAfter(to_kj(context_.options.handshake_timeout), it.handshake())
             .then([this, &it](bool welcome) -> kj::Promise<void> {
               if (!welcome) return kj::READY_NOW;
-              connection_ = &it;
-              was_connected_ = true;
-              if (!queue_.empty()) mark_dirty();
+              established(it);
               return it.until_broken();
             })
             .attach(kj::mv(connection));
       });
 }
 
+void PeerLink::established(Connection& connection) {
+  connection_ = &connection;
+  was_connected_ = true;
+  if (!queue_.empty()) mark_dirty();
+  if (first_ != nullptr || !takes_heartbeats()) return;
+  if (for_heartbeats_) return for_heartbeats_->end_backoff();
+  for_heartbeats_ = std::make_unique<PeerLink>(context_, peer_, address_, this);
+}
+
 // Reports a failed attempt to connect: the address may be wrong, the server down or the network
 // cut. The reason why an established connection broke is not reported.
 void PeerLink::failed(const std::string& reason) {
-  if (was_connected_ || context_.closing) return;
+  if (was_connected_ || !reports()) return;
   context_.handler.on_connect_failed(peer_, {"no connection to " + peer_.name() + ": " + reason});
 }
 
@@ -243,7 +262,8 @@ void PeerLink::disconnected() {
   traffic_.unsent_count += queue_.size();
   queue_.clear();
   queued_bytes_ = 0;
-  if (std::exchange(sent_something_, false) && !context_.closing)
+  if (for_heartbeats_ && for_heartbeats_->connected()) for_heartbeats_->connection_->give_up();
+  if (std::exchange(sent_something_, false) && reports())
     context_.handler.on_peer_unreachable(peer_);
 }
 
@@ -253,6 +273,10 @@ Duration PeerLink::next_backoff() {
   return context_.random.between(longest / 2, longest + 1us);
 }
 
+bool PeerLink::takes_heartbeats() const {
+  return connection_ != nullptr && connection_->welcome().takes_heartbeats;
+}
+
 bool PeerLink::connected_without_tls() const {
   return connection_ != nullptr && connection_->plain();
 }
@@ -260,6 +284,7 @@ bool PeerLink::connected_without_tls() const {
 void PeerLink::end_if_revoked(const TlsContext& tls) {
   const Certificate* certificate = connection_ != nullptr ? connection_->certificate() : nullptr;
   if (certificate != nullptr && tls.revokes(*certificate)) connection_->give_up();
+  if (for_heartbeats_) for_heartbeats_->end_if_revoked(tls);
 }
 
 // Sends a reply in the answer to one of the peer's calls, if possible. Some replies still get calls
@@ -272,11 +297,21 @@ bool PeerLink::return_reply(const Bytes& frame) {
   return reception != nullptr && reception->return_reply(frame);
 }
 
+// Messages on one connection share their calls, so the second is used only where it helps.
+bool PeerLink::should_overtake(const raft::MessageBody& body, std::size_t frame_bytes) const {
+  constexpr std::size_t kBusyBytes = 128 << 10;
+  if (!connected() || !for_heartbeats_ || !for_heartbeats_->connected()) return false;
+  const bool busy = queued_bytes_ + connection_->bytes_in_flight() > kBusyBytes;
+  return raft::is_heartbeat_or_ping(body) || (busy && raft::may_overtake(body, frame_bytes));
+}
+
 void PeerLink::send(Bytes frame, const raft::MessageBody& body) {
   if (connection_ != nullptr && !connection_->knows_level()) return;
+  if (raft::is_heartbeat_or_ping(body) && !takes_heartbeats()) return;
+  if (should_overtake(body, frame.size())) return for_heartbeats_->send(std::move(frame), body);
   const bool replies = std::holds_alternative<raft::AppendAccepted>(body) ||
                        std::holds_alternative<raft::AppendRejected>(body);
-  if (replies && return_reply(frame)) {
+  if (replies && first_ == nullptr && return_reply(frame)) {
     traffic_.sent_bytes += frame.size();
     return;
   }
@@ -310,7 +345,8 @@ void PeerLink::flush() {
 // Takes the waiting messages that fit into one call.
 std::vector<Bytes> PeerLink::next_batch(std::size_t& batch_bytes) {
   std::vector<Bytes> batch;
-  while (!queue_.empty() && batch_bytes + queue_.front().size() <= context_.options.frame_bytes) {
+  const std::size_t most = std::min(context_.options.batch_bytes, context_.options.frame_bytes);
+  while (!queue_.empty() && (batch.empty() || batch_bytes + queue_.front().size() <= most)) {
     batch_bytes += queue_.front().size();
     batch.push_back(std::move(queue_.front()));
     queue_.pop_front();

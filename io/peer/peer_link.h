@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <deque>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -17,15 +18,20 @@
 namespace anchor::io {
 
 // The outgoing connection to one peer, which is made again whenever it breaks, and the messages
-// that wait for it.
+// that wait for it. It owns a second link for heartbeats and other small messages
+// (core/raft/types/overtaking.h).
 class PeerLink final : private Flushable {
  public:
   // `context` must outlive the link. Destroy the link only where no promise runs, as in a flush().
-  PeerLink(PeerContext& context, raft::ServerId peer, std::string address);
+  // Only a link for heartbeats has a `first`.
+  PeerLink(PeerContext& context, raft::ServerId peer, std::string address,
+           const PeerLink* first = nullptr);
   ~PeerLink() noexcept override;
 
   const std::string& address() const { return address_; }
   bool connected() const { return connection_ != nullptr; }
+  // Returns whether the peer is connected, and knows heartbeats and pings.
+  bool takes_heartbeats() const;
   bool connected_without_tls() const;
   // Gives the connection up if this context revokes the peer's certificate.
   void end_if_revoked(const TlsContext& tls);
@@ -43,17 +49,24 @@ class PeerLink final : private Flushable {
 
   kj::Promise<void> keep_connected();
   kj::Promise<void> connect_once();
+  void established(Connection& connection);
+  void end_backoff();
+  // Returns whether to tell the handler about failures. The first link reports them for both.
+  bool reports() const { return first_ == nullptr && !context_.closing; }
   void failed(const std::string& reason);
   void disconnected();
   void taken_in(Duration round_trip);
   Duration next_backoff();
   bool return_reply(const Bytes& frame);
+  bool should_overtake(const raft::MessageBody& body, std::size_t frame_bytes) const;
   void flush() override;
   std::vector<Bytes> next_batch(std::size_t& batch_bytes);
 
   PeerContext& context_;
   const raft::ServerId peer_;
   const std::string address_;
+  const PeerLink* const first_;
+  std::unique_ptr<PeerLink> for_heartbeats_;  // null until a peer has offered that
   PeerTraffic& traffic_ = context_.traffic[peer_];
 
   std::deque<Bytes> queue_;

@@ -108,9 +108,10 @@ class PeerReception::Gate final : public CancellableServer<proto::Gate> {
   kj::Promise<void> handshake(HandshakeContext context) override {
     PeerReception& reception = owner_->get();
     const auto call = context.getParams();
-    const auto refusal =
-        reception.welcome(read_hello(call.getHello()),
-                          raft::ServerId(std::string(wire::as_text(call.getReceiver()))));
+    const PeerHello hello = read_hello(call.getHello());
+    const raft::ServerId receiver{std::string(wire::as_text(call.getReceiver()))};
+    const auto refusal = call.getForHeartbeats() ? reception.welcome_for_heartbeats(hello)
+                                                 : reception.welcome(hello, receiver);
     auto answer = context.getResults();
     if (refusal) {
       answer.setRefusal(refusal->reason.c_str());
@@ -253,7 +254,10 @@ void PeerReception::end() {
   if (ended_) return;
   ended_ = true;
   std::erase(context_.receptions, this);
-  if (sender_ && !context_.closing) context_.handler.on_disconnected(*sender_);
+  if (sender_ && !for_heartbeats_) {
+    end_other_connections(sender_->peer.id, true);
+    if (!context_.closing) context_.handler.on_disconnected(*sender_);
+  }
   end_->fulfill();
 }
 
@@ -261,8 +265,8 @@ std::optional<PeerRefusal> PeerReception::welcome(const PeerHello& hello,
                                                   const raft::ServerId& receiver) {
   if (sender_) return PeerRefusal{"this connection has already completed its handshake"};
   if (auto refusal = objection(hello, receiver)) return refusal;
-  // A server has one connection to us. It may have given up an earlier one that seems intact here.
-  end_earlier_connections(hello.peer.id);
+  // The server may have given up an earlier connection that seems intact here.
+  end_other_connections(hello.peer.id, false);
   sender_ = hello;
   // This server may connect to that address, so the peer must not choose it.
   if (names_no_server(*stream_))
@@ -270,6 +274,24 @@ std::optional<PeerRefusal> PeerReception::welcome(const PeerHello& hello,
   stream_->lift_input_limit();
   context_.welcomed(hello);
   context_.handler.on_connected(hello);
+  return std::nullopt;
+}
+
+// The handler has judged this process when it made its first connection.
+std::optional<PeerRefusal> PeerReception::welcome_for_heartbeats(const PeerHello& hello) {
+  if (sender_) return PeerRefusal{"this connection has already completed its handshake"};
+  std::string refusal = check_claim(hello.peer.id, hello.address, hello.feature_level);
+  if (!refusal.empty()) return PeerRefusal{std::move(refusal)};
+  const auto first = std::ranges::find_if(context_.receptions, [&](const PeerReception* each) {
+    return each->sender_ && !each->for_heartbeats_ && each->sender_->is_of_same_process(hello);
+  });
+  if (first == context_.receptions.end())
+    return PeerRefusal{"a connection for heartbeats needs a first connection"};
+  const PeerHello sender = *(*first)->sender_;
+  end_other_connections(hello.peer.id, true);
+  sender_ = sender;
+  for_heartbeats_ = true;
+  stream_->lift_input_limit();
   return std::nullopt;
 }
 
@@ -341,9 +363,10 @@ std::string PeerReception::check_joiner(const Bytes& message) {
   return check_claim(move.member.id, move.address, join->feature_level);
 }
 
-void PeerReception::end_earlier_connections(const raft::ServerId& sender) {
+void PeerReception::end_other_connections(const raft::ServerId& sender, bool only_for_heartbeats) {
   const auto receptions = context_.receptions;
   for (PeerReception* other : receptions) {
+    if (only_for_heartbeats && !other->for_heartbeats_) continue;
     if (other->sender_ && other->sender_->peer.id == sender) other->end();
   }
 }

@@ -30,6 +30,8 @@ class PeerReception {
   kj::Promise<void> until_ended();
   // Returns who the sender is; nullopt until its handshake was accepted.
   const std::optional<PeerHello>& sender() const { return sender_; }
+  // Returns whether this is the sender's second connection, of which the handler is not told.
+  bool for_heartbeats() const { return for_heartbeats_; }
   bool plain() const { return stream_->tls() == nullptr; }
   const Certificate* certificate() const { return stream_->certificate(); }
   // Ends the connection, and tells the handler why.
@@ -54,6 +56,7 @@ class PeerReception {
   // Both return why the sender is refused; nullopt if it is accepted. welcome() then registers it.
   std::optional<PeerRefusal> welcome(const PeerHello& hello, const raft::ServerId& receiver);
   std::optional<PeerRefusal> objection(const PeerHello& hello, const raft::ServerId& receiver);
+  std::optional<PeerRefusal> welcome_for_heartbeats(const PeerHello& hello);
   // These functions check what a server says about itself against its certificate and the cluster's
   // feature level. They return the reason for a refusal, and tell the handler; empty if it is
   // accepted.
@@ -68,7 +71,8 @@ class PeerReception {
   std::string check_joiner(const Bytes& message);
   // Cuts the connection off if no handshake comes in time.
   kj::Promise<void> await_handshake();
-  void end_earlier_connections(const raft::ServerId& sender);
+  // Ends the sender's other connections; with `only_for_heartbeats`, only that one.
+  void end_other_connections(const raft::ServerId& sender, bool only_for_heartbeats);
 
   PeerContext& context_;
   kj::Own<KjStream> stream_;
@@ -78,6 +82,7 @@ class PeerReception {
   capnp::RpcSystem<capnp::rpc::twoparty::VatId> system_;
 
   std::optional<PeerHello> sender_;
+  bool for_heartbeats_ = false;
   // A request to join, or the question of a damaged member, waits for its answer.
   bool awaits_answer_ = false;
   bool ended_ = false;

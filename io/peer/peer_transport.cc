@@ -145,7 +145,8 @@ std::vector<raft::ServerId> PeerTransport::unexpectedly_plain_peers() const {
 std::vector<raft::ServerId> PeerTransport::peers_without_usages() const {
   std::vector<raft::ServerId> ids;
   for (const PeerReception* reception : context_.receptions) {
-    const Certificate* certificate = reception->sender() ? reception->certificate() : nullptr;
+    const bool first = reception->sender() && !reception->for_heartbeats();
+    const Certificate* certificate = first ? reception->certificate() : nullptr;
     if (certificate != nullptr && !certificate->has_usages && !certificate->server_id)
       ids.push_back(reception->sender()->peer.id);
   }
@@ -189,6 +190,11 @@ void PeerTransport::send(const raft::Message& message) {
 bool PeerTransport::connected(const raft::ServerId& peer) const {
   const auto link = links_.find(peer);
   return link != links_.end() && link->second->connected();
+}
+
+bool PeerTransport::answers_pings(const raft::ServerId& peer) const {
+  const auto link = links_.find(peer);
+  return link != links_.end() && link->second->takes_heartbeats();
 }
 
 const DurationHistogram* PeerTransport::round_trips(const raft::ServerId& peer) const {

@@ -26,8 +26,8 @@ namespace anchor::io {
 class PeerLink;
 class PeerReception;
 
-// Carries messages between servers. Each server dials a connection of its own to every peer that it
-// sends to, and dials again when the connection breaks. Messages may be lost, as Raft allows, but
+// Carries messages between servers. Each server dials connections of its own to every peer that it
+// sends to, and dials again when they break. Messages may be lost, as Raft allows, but
 // those that arrive over one connection are whole and in order. All happens on the loop's thread.
 class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler {
  public:
@@ -82,6 +82,8 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   void send(const raft::Message& message);
   // Returns whether the peer is connected, so that messages leave without delay.
   bool connected(const raft::ServerId& peer) const;
+  // Returns whether the peer is connected, and its version knows heartbeats and pings.
+  bool answers_pings(const raft::ServerId& peer) const;
   // Returns how long messages took until the peer acknowledged them; null if it is not a peer.
   const DurationHistogram* round_trips(const raft::ServerId& peer) const;
 

@@ -116,6 +116,7 @@ void write_hello(const PeerMembership& membership, proto::Hello::Builder hello) 
   hello.setFeatureLevel(membership.start.feature_level);
   hello.setRequiresTls(membership.requires_tls);
   hello.setMakesReports(true);
+  hello.setTakesHeartbeats(true);
   hello.setStartIndex(membership.start.last_index.value());
   hello.setLogEndUnknown(membership.start.log_end_unknown);
 }
@@ -133,7 +134,8 @@ PeerHello read_hello(proto::Hello::Reader hello) {
           .feature_level = hello.getFeatureLevel(),
           .requires_tls = hello.getRequiresTls(),
           .makes_reports = hello.getMakesReports(),
-          .log_end_unknown = hello.getLogEndUnknown()};
+          .log_end_unknown = hello.getLogEndUnknown(),
+          .takes_heartbeats = hello.getTakesHeartbeats()};
 }
 
 proto::StartRefusal as_proto(raft::StartRefusal::Kind kind) {

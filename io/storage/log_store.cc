@@ -1,6 +1,7 @@
 #include "io/storage/log_store.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <mutex>
@@ -43,6 +44,12 @@ bool skips_write_ahead(const ObsoleteRecords::Appended& appended) {
   constexpr std::uint64_t kLeastBytes = 64 << 10;
   constexpr std::uint64_t kLeastEntryBytes = 2 << 10;
   return appended.bytes >= std::max(kLeastBytes, appended.count * kLeastEntryBytes);
+}
+
+// Returns whether a commit took much longer than its bytes explain.
+bool shows_slow_syncs(std::chrono::nanoseconds time, std::uint64_t bytes) {
+  constexpr std::uint64_t kSlowBytesPerMillisecond = 20 << 10;
+  return time > 50ms + std::chrono::milliseconds(bytes / kSlowBytesPerMillisecond);
 }
 
 // Returns whether the batch may make the store create, rename or remove a file.
@@ -322,8 +329,15 @@ Result<void> LogStore::update(const Lmdb::Body& body) {
 
 Result<void> LogStore::write(std::span<const raft::PersistBatch> batches) {
   if (!write_ahead_) return write_to_database(batches, std::nullopt);
-  const Result<bool> taken =
-      skips_write_ahead(appended_by(batches)) ? false : write_ahead_->commit(cluster_id_, batches);
+  const ObsoleteRecords::Appended appended = appended_by(batches);
+  const auto began = std::chrono::steady_clock::now();
+  Result<void> written = write_ahead_or_not(batches, syncs_slowly_ || !skips_write_ahead(appended));
+  syncs_slowly_ = shows_slow_syncs(std::chrono::steady_clock::now() - began, appended.bytes);
+  return written;
+}
+
+Result<void> LogStore::write_ahead_or_not(std::span<const raft::PersistBatch> batches, bool ahead) {
+  const Result<bool> taken = ahead ? write_ahead_->commit(cluster_id_, batches) : false;
   if (!taken) return std::unexpected(taken.error());
   if (!*taken) {
     Result<WriteAheadFile::Move> move = write_ahead_->drain();

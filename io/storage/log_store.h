@@ -108,6 +108,7 @@ class LogStore {
   Result<void> write_log(std::span<const raft::PersistBatch> batches);
   Result<void> tend_files(std::span<const raft::PersistBatch> batches);
   Result<void> write(std::span<const raft::PersistBatch> batches);
+  Result<void> write_ahead_or_not(std::span<const raft::PersistBatch> batches, bool ahead);
   Result<void> write_to_database(std::span<const raft::PersistBatch> batches,
                                  const std::optional<WriteAheadFile::Move>& move);
   Result<void> write_batch(const LmdbTransaction& transaction, const raft::PersistBatch& batch);
@@ -142,6 +143,7 @@ class LogStore {
   raft::Index last_index_;
   ObsoleteRecords obsolete_;
   std::uint64_t format_;
+  bool syncs_slowly_ = false;  // then a second sync costs more than writing entries twice
   std::optional<Error> broken_;
   std::vector<FilePlace> places_;  // of the open files
   // Work on the files was skipped or interrupted, because one of them had vanished.

@@ -126,7 +126,8 @@ void SnapshotWorker::receive(raft::InstallSnapshot request) {
       },
       [this, part, taken] {
         if (!*taken) return not_received(taken->error());
-        handlers_.written(SnapshotWritten{part->file, received_->receive.received_bytes()});
+        handlers_.written(
+            SnapshotWritten{part->file, received_->receive.received_bytes(), part->offset});
         if (**taken && received_->receive.complete()) verify();
       });
 }

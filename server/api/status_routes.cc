@@ -28,6 +28,8 @@ OrderedJson peer_json(const NodeStatus::PeerStatus& peer) {
   json["http_address"] = peer.http_address;
   json["role"] = role_name(peer.role);
   json["connected"] = peer.connected;
+  json["reachable"] = peer.reachable;
+  json["round_trip_us"] = or_null(peer.round_trip_us);
   json["match_index"] = or_null(peer.match_index);
   json["last_contact_ms"] = or_null(peer.last_contact_ms);
   json["replication"] = nullptr;
@@ -38,6 +40,15 @@ OrderedJson peer_json(const NodeStatus::PeerStatus& peer) {
                            {"total_bytes", replication->total_bytes}};
   }
   return json;
+}
+
+OrderedJson timing_json(const NodeStatus::Timing& timing) {
+  return {{"configured_timeout_ms", timing.configured_timeout_ms},
+          {"election_timeout_ms", timing.election_timeout_ms},
+          {"vote_wait_ms", timing.vote_wait_ms},
+          {"loop_lag_us", timing.loop_lag_us},
+          {"starved", timing.starved},
+          {"recent_elections", timing.recent_elections}};
 }
 
 OrderedJson requests_json(const NodeStatus::Requests& requests) {
@@ -135,6 +146,8 @@ io::HttpResponse render_status(const NodeStatus& status) {
   json["slow_disk"] = status.slow_disk;
   json["fsync_p99_us"] = status.fsync_p99_us;
   json["commit_p99_us"] = status.commit_p99_us;
+  if (status.timing) json["timing"] = timing_json(*status.timing);
+  if (status.leader_priority != 0) json["leader_priority"] = status.leader_priority;
   json["writes"] = requests_json(status.writes);
   json["reads"] = requests_json(status.reads);
   add_sizes(status, json);

@@ -8,6 +8,8 @@
 namespace anchor::server {
 namespace {
 
+// An answer may bring a megabyte over a slow link. So the timeout of questions to an address
+// doubles after a slow failure, up to that of a chunk.
 constexpr Duration kQuestionTimeout = 3s;
 constexpr Duration kChunkTimeout = 15s;
 // A repair that lasts is logged after this time, and then once a minute.
@@ -59,12 +61,14 @@ void Repairer::step() {
     next_report_ = now + 60s;
   }
   if (!call) return timer_.start(repair.deadline() - now);
+  Duration& usual = timeouts_.try_emplace(call->address, kQuestionTimeout).first->second;
+  const Duration timeout = call->question.snapshot ? kChunkTimeout : usual;
   // This object outlives the call: it is destroyed only after the repair, or after the transport
   // was closed.
   transport_.call_repair(
-      call->address, repair::encode_question(call->question),
-      call->question.snapshot ? kChunkTimeout : kQuestionTimeout,
-      [this](const Result<Bytes>& answer) {
+      call->address, repair::encode_question(call->question), timeout,
+      [this, &usual, late = now + timeout * 3 / 4](const Result<Bytes>& answer) {
+        if (!answer && boottime_now() >= late) usual = std::min(2 * usual, kChunkTimeout);
         take_answer(answer ? repair::decode_answer(*answer) : std::unexpected(answer.error()));
       });
 }

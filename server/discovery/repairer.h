@@ -3,6 +3,7 @@
 #include <uv.h>
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -57,6 +58,7 @@ class Repairer {
   RepairHistory& history_;
   Log& log_;
   PeerNames names_;
+  std::map<std::string, Duration> timeouts_;  // of questions, by address
   std::string progress_;
   Instant next_report_;
   bool is_damaged_ = false;  // known at the start

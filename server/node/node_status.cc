@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/released_texts.h"
+#include "core/raft/waits.h"
 #include "io/loop/loop_handles.h"
 #include "server/node/node.h"
 #include "server/process/system.h"
@@ -70,12 +71,37 @@ NodeStatus::Role role_of(const Node& node) {
   return candidate ? NodeStatus::Role::kCandidate : NodeStatus::Role::kFollower;
 }
 
+NodeStatus::Timing timing_of(const raft::State& state, Instant now) {
+  const Duration lag = state.measurements.lag();
+  return {.configured_timeout_ms = io::ceil_ms(state.options.election_timeout),
+          .election_timeout_ms = io::ceil_ms(state.timeout),
+          .vote_wait_ms = io::ceil_ms(raft::wait_for_votes(state)),
+          .loop_lag_us = microseconds(lag),
+          .starved = lag >= raft::Measurements::kStarvedLag,
+          .recent_elections = state.measurements.elections_since(now - monitor::kRecentElections)};
+}
+
+// A firewall that drops packets ends no connection at first, so the pings count too.
+bool is_reachable(const Node& node, const raft::ServerId& id, Instant now) {
+  const raft::State& state = node.raft().state();
+  const io::PeerTransport& transport = node.peers().transport();
+  const bool pings = state.is_voter() && state.configuration().is_voter(id);
+  if (!pings || !transport.answers_pings(id)) return transport.connected(id);
+  const raft::Measurements::Link* link = state.measurements.link(id);
+  // A new connection may not have carried a ping yet.
+  return link == nullptr || !link->fitness || state.measurements.fitness(id, now) != nullptr;
+}
+
 NodeStatus::PeerStatus peer_status(const Node& node, const raft::Member& member, Instant now) {
   const bool self = member.id == node.raft().state().self.id;
   NodeStatus::PeerStatus peer{.id = member.id.name(),
                               .address = member.address,
                               .http_address = member.http_address,
                               .connected = self || node.peers().transport().connected(member.id)};
+  peer.reachable = self || is_reachable(node, member.id, now);
+  const raft::Measurements::Link* link = node.raft().state().measurements.link(member.id);
+  if (link != nullptr && link->round_trip.current() > Duration())
+    peer.round_trip_us = microseconds(link->round_trip.current());
   const auto known = node.raft().leader();
   if (self) {
     peer.role = role_of(node);
@@ -167,6 +193,8 @@ NodeStatus status_of(const Node& node) {
     }
   }
   const Instant now = boottime_now();
+  status.timing = timing_of(state, now);
+  status.leader_priority = state.options.leader_priority;
   for (const raft::Member& member : node.raft().configuration().members) {
     status.peers.push_back(peer_status(node, member, now));
   }
@@ -225,7 +253,7 @@ std::vector<HealthCheck> health_of(const Node& node) {
   }
   // The data must include everything that was committed until a short time ago, on any server.
   const auto age = node.replica().data_age();
-  if (!age || *age > std::max<Duration>(10 * node.raft().state().options.election_timeout, 3s)) {
+  if (!age || *age > std::max<Duration>(10 * node.raft().state().timeout, 3s)) {
     checks[1].failure = node.removed() || node.raft().state().trust.contradicted() ||
                                 node.raft().state().trust.replaced()
                             ? "no longer receives entries"

@@ -45,6 +45,9 @@ struct NodeStatus {
     // As far as this server knows: it knows its own role and the leader, and which others vote.
     Role role = Role::kFollower;
     bool connected = false;
+    // It is connected, and has answered a recent ping if it gets any.
+    bool reachable = false;
+    std::optional<std::uint64_t> round_trip_us{};  // nullopt until it was measured
     // Known to the leader only.
     std::optional<std::uint64_t> match_index{};
     std::optional<std::uint64_t> last_contact_ms{};
@@ -63,6 +66,16 @@ struct NodeStatus {
   struct NoLeader {
     std::string reason{};
     std::vector<std::string> missing_votes{};
+  };
+
+  // What the server has measured, and how long it waits because of that (core/raft/waits.h).
+  struct Timing {
+    std::uint64_t configured_timeout_ms = 0;
+    std::uint64_t election_timeout_ms = 0;
+    std::uint64_t vote_wait_ms = 0;
+    std::uint64_t loop_lag_us = 0;
+    bool starved = false;
+    std::uint64_t recent_elections = 0;  // within monitor::kRecentElections
   };
 
   struct Tls {
@@ -116,6 +129,8 @@ struct NodeStatus {
   std::uint64_t fsync_p99_us = 0;
   // From an entry's append to its commit. Only on the leader.
   std::uint64_t commit_p99_us = 0;
+  std::optional<Timing> timing{};  // nullopt unless the server is a member
+  std::uint64_t leader_priority = 0;
   Requests writes{};
   Requests reads{};
   std::uint64_t keys = 0;

@@ -66,6 +66,9 @@ ReplicaOptions fitting_replica_options(const Options& options, std::uint64_t fea
   const auto history = io::HistoryBudget::measure(options.dir, options.first_settings);
   ReplicaOptions replica{.raft = {.election_timeout = options.election_timeout,
                                   .heartbeat_interval = options.heartbeat_interval,
+                                  .ping_interval = 1s,
+                                  .leader_priority = options.leader_priority,
+                                  .moves_for_speed = !options.no_moves_for_speed,
                                   .max_clock_drift_ppm = options.max_clock_drift_ppm,
                                   .snapshot_bytes_per_second = options.snapshot_bytes_per_second,
                                   .trailing_bytes = sizes.trailing_bytes,
@@ -80,6 +83,7 @@ ReplicaOptions fitting_replica_options(const Options& options, std::uint64_t fea
                          .first_settings = history.first_settings(feature_level)};
   replica.waiting_bytes = memory.queue_bytes(replica.waiting_bytes);
   replica.raft.uncommitted_bytes = memory.queue_bytes(replica.raft.uncommitted_bytes);
+  replica.raft.snapshot_window_bytes = memory.queue_bytes(replica.raft.snapshot_window_bytes);
   if (options.snapshot_bytes_given) return replica;
   replica.raft.deferred_bytes = std::min(history.spare_log_bytes(), sizes.log_bytes / 4);
   replica.long_log_bytes = long_log_bytes(options.dir);

@@ -15,6 +15,10 @@ constexpr auto kEtcdFlags = std::to_array<EtcdFlag>({
     {"data-dir", kTranslated},
     {"heartbeat-interval", kTranslated},
     {"election-timeout", kTranslated},
+    // etcd lacks the next three.
+    {"leader-priority", kTranslated},
+    {"no-moves-for-speed", kTranslated, kEtcdSwitch},
+    {"snapshot-rate", kTranslated},
     {"listen-peer-urls", kTranslated},
     {"listen-client-urls", kTranslated},
     {"listen-client-http-urls", kTranslated},

@@ -313,6 +313,8 @@ class FlagTranslator {
       if (!parse_number(value.text)) return wrong(value, "it must be a number of milliseconds");
       set(flag, value, value.text + "ms");
     }
+    for (const char* flag : {"leader-priority", "no-moves-for-speed", "snapshot-rate"})
+      set(flag, get(flag));
     // In etcd's file, a duration is a number of nanoseconds.
     const EtcdValue progress = get("watch-progress-notify-interval");
     const auto nanoseconds = parse_number(progress.text);

@@ -62,6 +62,13 @@ Result<void> set_io_threads(Options& options, std::string_view text) {
   return {};
 }
 
+Result<void> set_leader_priority(Options& options, std::string_view text) {
+  const auto number = parse_number(text, 0, 1'000'000);
+  if (!number) return std::unexpected(number.error());
+  options.leader_priority = static_cast<std::uint32_t>(*number);
+  return {};
+}
+
 Result<void> set_max_clock_drift(Options& options, std::string_view text) {
   constexpr std::uint32_t kMost = 500'000;
   const auto ppm = parse_percent_ppm(text);
@@ -610,12 +617,20 @@ constexpr auto kOptions = std::to_array<Option>({
      "the addresses of the servers that create the cluster, for certificates that name only hosts",
      set_peer_addresses},
     {"election-timeout", "DURATION",
-     "minimum time without a leader before a server starts an election", set_election_timeout,
-     "300ms"},
+     "minimum time without a leader before a server starts an election; slow links and disks "
+     "lengthen it",
+     set_election_timeout, "300ms"},
     {"heartbeat-interval", "DURATION",
      "maximum time between two messages of the leader to a follower",
      [](Options& o, std::string_view text) { return set_duration(o.heartbeat_interval, text); },
      "50ms"},
+    {"leader-priority", "N",
+     "a leader hands over to a fit voter with a higher priority, from 0 to 1000000",
+     set_leader_priority, "0"},
+    {"no-moves-for-speed", kSwitch,
+     "as the leader, do not hand over for being short of processor time or far from the others",
+     [](Options& o, std::string_view text) { return set_switch(o.no_moves_for_speed, text); },
+     "no"},
     {"max-clock-drift", "PERCENT",
      "maximum rate at which any server's clock runs fast or slow; lease reads depend on it",
      set_max_clock_drift, "1%"},

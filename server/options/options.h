@@ -75,6 +75,8 @@ struct Options {
   Duration election_timeout = 300ms;
   Duration heartbeat_interval = 50ms;
   std::uint32_t max_clock_drift_ppm = 10'000;
+  std::uint32_t leader_priority = 0;
+  bool no_moves_for_speed = false;
 
   // A snapshot is saved each time the log has grown by this size.
   std::uint64_t snapshot_bytes = 64 << 20;

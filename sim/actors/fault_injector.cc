@@ -24,6 +24,11 @@ void FaultInjector::start() {
       driver_.perform(Pause{server, up_to(faults_.pauses.longest)});
     }
   });
+  repeat(faults_.starvations, [this] {
+    driver_.perform(Starve{any_node(), 10ms, 20ms + up_to(mix_.raft.election_timeout),
+                           up_to(faults_.starvations.longest)});
+  });
+  repeat(faults_.slow_links, [this] { slow_link(); });
   repeat(faults_.slow_disks, [this] {
     driver_.perform(
         SlowDisk{any_node(), faults_.slow_disk_most, up_to(faults_.slow_disks.longest)});
@@ -112,6 +117,16 @@ void FaultInjector::partition() {
                           .body = kv::Command(put),
                           .caller = users_.root(),
                           .clients = faults_.crowd});
+}
+
+// Values are small, so only a very low bandwidth holds messages up.
+void FaultInjector::slow_link() {
+  const Cut sides = any_cut(any_node());
+  SetLink link{.first = sides.first, .second = sides.second};
+  if (draw(3) != 0) link.round_trip = up_to(2 * mix_.raft.election_timeout);
+  if (!link.round_trip || draw(2) == 0) link.bandwidth = {(100 + 100 * draw(20)) * 1000};
+  link.lasts = up_to(faults_.slow_links.longest);
+  driver_.perform(link);
 }
 
 // A message that is late by election timeouts arrives after an election, a transfer or a change of

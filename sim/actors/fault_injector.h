@@ -25,6 +25,7 @@ class FaultInjector {
   Server any_node();
   Cut any_cut(Server server);
   void partition();
+  void slow_link();
   void intercept();
   void repeat_late();
   Crash any_crash(const Episodes& episodes);

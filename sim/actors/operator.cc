@@ -29,6 +29,10 @@ void Operator::start() {
   if (mix_.faults.rots.every != Duration{}) remove_during_repairs();
 }
 
+void Operator::act_now() {
+  if (mix_.faults.changes.every != Duration{} && !stopped_) act();
+}
+
 // Under a leader, a repair is so short that other changes hardly ever meet one.
 void Operator::remove_during_repairs() {
   if (stopped_) return;

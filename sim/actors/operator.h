@@ -20,6 +20,8 @@ class Operator {
   Operator(const Mix& mix, Driver& driver, Users& users, Choices& choices);
 
   void start();
+  // Changes a member or the leader, unless this mix has no such changes or they have stopped.
+  void act_now();
   // Sends no new requests. Those that were sent may still take effect.
   void stop() { stopped_ = true; }
 

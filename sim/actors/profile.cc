@@ -45,6 +45,7 @@ Mix draw_cluster(Choices& choices) {
   mix.waiting_requests = one_of({100'000, 100'000, 60}, choices);
   mix.waiting_bytes = one_of({128 << 20, 128 << 20, 50'000}, choices);
   mix.digest_interval = one_of({500ms, 2000ms, 10'000ms}, choices);
+  if (choices.below(4, Stream::kConditions) != 0) mix.raft.ping_interval = 1s;
   if (choices.below(5, Stream::kAccess) < 2) add_access_control(mix, choices);
   if (choices.below(5, Stream::kEtcd) < 3) {
     mix.etcd_level_from = choices.between(0s, 2s, Stream::kEtcd);
@@ -119,6 +120,7 @@ void add_network_faults(Mix& mix, Choices& choices) {
   }
   if (coin(choices)) faults.resets = {.every = one_of({100ms, 1000ms}, choices), .longest = {}};
   if (coin(choices)) faults.intercepts = {.every = one_of({50ms, 500ms}, choices), .longest = {}};
+  if (choices.below(4, Stream::kConditions) == 0) faults.slow_links = {.every = 2s, .longest = 4s};
   if (choices.below(16, Stream::kMix) == 0) faults.late_repeats = {.every = 8s, .longest = {}};
 }
 
@@ -136,6 +138,7 @@ void add_node_faults(Mix& mix, Choices& choices) {
     faults.pauses = {.every = one_of({500ms, 2000ms, 5000ms}, choices),
                      .longest = one_of({100ms, 1000ms, 4000ms}, choices)};
   }
+  if (choices.below(4, Stream::kConditions) == 0) faults.starvations = {.every = 2s, .longest = 4s};
   mix.background.slice_most = std::array{0us, 300us, 10'000us}[choices.below(3, Stream::kSlices)];
   if (coin(choices)) mix.background.drift_ppm = one_of({1'000, 10'000, 50'000, 200'000}, choices);
   mix.background.drift_at_bound = coin(choices);
@@ -149,6 +152,7 @@ void add_node_faults(Mix& mix, Choices& choices) {
 void add_disk_faults(Mix& mix, Choices& choices) {
   Faults& faults = mix.faults;
   if (coin(choices)) mix.background.disk_most = one_of({2ms, 10ms, 50ms, 300ms}, choices);
+  mix.background.counts_syncs = choices.below(2, Stream::kConditions) == 0;
   if (coin(choices)) {
     faults.slow_disks = {.every = one_of({1000ms, 4000ms}, choices),
                          .longest = one_of({500ms, 3000ms}, choices)};
@@ -277,6 +281,56 @@ Mix draw_churn(Choices& choices) {
   return mix;
 }
 
+// Elections, snapshots, changes of the members, restarts and repairs overlap. With few requests and
+// little data, a run costs a fraction of the others.
+Mix draw_brief(Choices& choices) {
+  Mix mix = draw_cluster(choices);
+  mix.brief = true;
+  mix.nodes = one_of({2, 3, 3, 3, 3, 4, 5}, choices);
+  mix.spares = one_of({1, 2}, choices);
+  mix.first_level = one_of<std::uint64_t>({4, 5, kv::kFeatureLevel, kv::kFeatureLevel}, choices);
+  mix.etcd_level_from.reset();
+  mix.old_versions_until = mix.access_changes_every = {};
+  mix.clients = 2;
+  mix.watchers = 0;
+  mix.keys = 4;
+  mix.value_bytes_most = 16;
+  mix.think_most = 100ms;
+  mix.work_per_step = Setup().work_per_step;
+  mix.raft.election_timeout = 100ms;
+  mix.raft.heartbeat_interval = 30ms;
+  mix.snapshot_bytes = one_of({200, 600}, choices);
+  mix.raft.trailing_bytes = 0;
+  mix.raft.snapshot_chunk_bytes = one_of({200, 1000, 256 << 10}, choices);
+  mix.raft.snapshot_bytes_per_second = one_of({50 << 10, 128 << 20}, choices);
+  if (coin(choices)) mix.raft.log_bytes = 8 * mix.snapshot_bytes;
+  mix.two_states_bytes = one_of<std::uint64_t>({UINT64_MAX, UINT64_MAX, 0}, choices);
+  Background& background = mix.background;
+  background.ordered_links = coin(choices);
+  background.delay_most = one_of({300us, 2000us, 10'000us}, choices);
+  background.disk_most = one_of({400us, 2000us, 10'000us}, choices);
+  background.duplicate_ppm = one_of({0, 20'000}, choices);
+  background.loss_ppm = one_of({0, 0, 20'000}, choices);
+  background.damaged_record_ppm = one_of({0, 0, 50'000}, choices);
+  background.failed_save_ppm = one_of({0, 0, 100'000}, choices);
+  mix.aimed_percent = one_of({15, 30, 45}, choices);
+  Faults& faults = mix.faults;
+  faults.changes = {.every = one_of({50ms, 150ms}, choices), .longest = 100ms};
+  faults.partitions = {.every = one_of({400ms, 1500ms}, choices), .longest = 400ms};
+  faults.crowd = one_of({0, 0, 3}, choices);
+  faults.crashes = {.every = one_of({500ms, 2000ms}, choices), .longest = 500ms};
+  if (coin(choices)) faults.intercepts = {.every = 100ms, .longest = {}};
+  if (coin(choices) && coin(choices)) faults.disk_shortages = {.every = 2s, .longest = 500ms};
+  if (coin(choices) && coin(choices)) faults.slow_links = {.every = 1s, .longest = 1s};
+  if (coin(choices)) return mix;
+  faults.rots = {.every = one_of({200ms, 1000ms}, choices), .longest = 20ms};
+  if (coin(choices)) faults.torn_commits = {.every = 1s, .longest = 100ms};
+  mix.torn_commit_grace = 2s;
+  // Repairs are of most interest while the members stay.
+  if (coin(choices)) faults.changes.every = 1s;
+  return mix;
+}
+
 // Most requests come through etcd's API. Followers often lag, and lose the leader's answers.
 Mix draw_etcd(Choices& choices) {
   Mix mix = draw_cluster(choices);
@@ -312,7 +366,29 @@ Mix draw_greedy(Choices& choices) {
   return with_sound_clocks(mix);
 }
 
+// Default options, and links and disks that are slow but sound.
+Mix draw_steady(Choices& choices) {
+  Mix mix;
+  mix.steady = true;
+  mix.raft.ping_interval = 1s;
+  mix.nodes = one_of({3, 3, 3, 5}, choices);
+  mix.first_level = 5;  // without compression
+  mix.snapshot_bytes = 2 << 20;
+  mix.raft.trailing_bytes = 0;
+  Background& background = mix.background;
+  background.ordered_links = background.counts_syncs = true;
+  background.bandwidth = {one_of<std::uint64_t>({10, 20, 100, 1000}, choices) * 1'000'000};
+  background.delay_most = one_of({200us, 200us, 20'000us, 75'000us, 150'000us}, choices);
+  background.delay_least = background.delay_most * 9 / 10;
+  const Duration sync = one_of({1ms, 1ms, 1ms, 20ms, 250ms, 1000ms}, choices);
+  background.disk_least = sync / 2;
+  background.disk_most = sync * 3 / 2;
+  background.disk_bytes_per_second = one_of({0, 10 << 20, 200 << 20}, choices);
+  return mix;
+}
+
 Mix draw_everything(Choices& choices) {
+  if (choices.below(8, Stream::kConditions, 1) == 0) return draw_steady(choices);
   if (choices.below(12, Stream::kMix, 2) == 0) return draw_greedy(choices);
   if (choices.below(6, Stream::kMix, 1) == 0) return draw_etcd(choices);
   const std::uint64_t special = choices.below(16, Stream::kMix);
@@ -335,6 +411,7 @@ Mix draw_everything(Choices& choices) {
   mix.election_timeouts_differ = coin(choices);
   if (coin(choices) && coin(choices)) add_copies(mix, choices);
   if (choices.below(3, Stream::kRepair) == 0) add_rot(mix, choices);
+  if (choices.below(2, Stream::kAim) == 0) mix.aimed_percent = 25;
   return with_sound_clocks(mix);
 }
 
@@ -470,6 +547,8 @@ constexpr std::array kProfiles = {
             draw_snapshots},
     Profile{"members", "servers join, leave, are replaced and transfer leadership", draw_members},
     Profile{"churn", "leaders and members change all the time, with few requests", draw_churn},
+    Profile{"brief", "short runs with little data, and faults aimed at elections and snapshots",
+            draw_brief},
     Profile{"restored", "a cluster that is restored from a backup, and then grows", draw_restored},
     Profile{"leases", "lease reads while leaders are deposed, with the maximum clock drift",
             draw_leases},
@@ -487,6 +566,8 @@ constexpr std::array kProfiles = {
     Profile{"greedy", "bursts of costly requests, from clients that often leave", draw_greedy},
     Profile{"compression", "compressed values, and dictionaries that change all the time",
             draw_compression},
+    Profile{"steady", "slow links, disks and processors, with default options and large values",
+            draw_steady},
     Profile{"skew",
             "more clock drift than allowed: lease reads break, and the checks must detect it",
             draw_skew},

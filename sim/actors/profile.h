@@ -33,6 +33,8 @@ struct Faults {
   // A node crashes while it carries out a step's output, or between two writes of its disk.
   Episodes untimely_crashes;
   Episodes pauses;
+  Episodes starvations;
+  Episodes slow_links;
   Episodes slow_disks;
   Episodes disk_shortages;  // of disk space or of memory; on one server, or on all
   Episodes clock_jumps;
@@ -83,6 +85,10 @@ struct Mix : Setup, Load {
   Duration etcd_calls_every{};
   // About how often greedy clients send a burst; never, if zero.
   Duration bursts_every{};
+  // Percentage of the important moments at which a fault strikes (AimedFaults).
+  std::uint64_t aimed_percent = 0;
+  // The run ends early, and checks the recovery only for some seeds.
+  bool brief = false;
   Faults faults{};
 };
 

@@ -1,6 +1,9 @@
 #include "sim/actors/simulation.h"
 
+#include <algorithm>
+
 #include "core/base/assert.h"
+#include "sim/actors/aimed_faults.h"
 #include "sim/actors/compression_operator.h"
 #include "sim/actors/etcd_clients.h"
 #include "sim/actors/fault_injector.h"
@@ -14,6 +17,8 @@
 
 namespace anchor::sim {
 namespace {
+
+constexpr Duration kBriefTime = 8s;
 
 void act_until_limit(Driver& driver, const std::function<void(Driver&)>& act) {
   try {
@@ -106,6 +111,8 @@ SimulationResult simulate(const SimulationOptions& options, const Observe& obser
     FaultInjector injector(mix, driver, users, choices);
     Operator the_operator(mix, driver, users, choices);
     CompressionOperator compression_operator(mix, driver, users, choices);
+    AimedFaults aimed_faults(mix, driver, the_operator, choices);
+    aimed_faults.start();
     injector.start();
     the_operator.start();
     users.start();
@@ -115,7 +122,10 @@ SimulationResult simulate(const SimulationOptions& options, const Observe& obser
     etcd_clients.start();
     greedy_clients.start();
     compression_operator.start();
-    driver.run_until(Instant(options.time));
+    driver.run_until(Instant(mix.brief ? std::min(options.time, kBriefTime) : options.time));
+    aimed_faults.stop();
+    // The check of the recovery takes longer than a brief run.
+    if (mix.brief && choices.below(8, Stream::kAim) != 0) return;
     the_operator.stop();
     etcd_clients.stop();
     // The faults go on while the last changes of the members take effect.

@@ -13,12 +13,18 @@ class SteadyRun {
   SteadyRun(Driver& driver, Choices& choices) : driver_(driver), choices_(choices) {}
 
   void run() {
+    const bool prefers = draw(8) == 0;
+    if (prefers) {
+      const Server preferred{draw(driver_.size())};
+      driver_.perform(Configure{.server = preferred, .leader_priority = 1});
+      driver_.perform(Crash{.server = preferred, .down = up_to(2s)});
+    }
     write_small_values();
     const auto has_leader = [&] { return driver_.world().leader().has_value(); };
     driver_.run_until(Instant(SteadyChecks::kSettling + 1s), has_leader);
     wait(5s);
     if (draw(2) == 0) write_large_values(1 + draw(4));
-    change();
+    if (!prefers || draw(2) == 0) change();
     wait(SteadyChecks::kSettling);
     if (draw(4) == 0) write_large_values(2);
     wait(5s);

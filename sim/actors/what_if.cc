@@ -28,8 +28,9 @@ Trial Prober::finish() {
 // --- Faults -------------------------------------------------------------------------------------
 
 void Prober::performing(const Action& action, RequestId /*first*/) {
-  const bool is_condition =
-      std::holds_alternative<SetLink>(action) || std::holds_alternative<SetSyncs>(action);
+  const bool is_condition = std::holds_alternative<SetLink>(action) ||
+                            std::holds_alternative<SetSyncs>(action) ||
+                            std::holds_alternative<Configure>(action) || length_of(action) == 1us;
   if (is_of_client(action) || writes_data_ || (is_condition && driver_.now() == Instant())) return;
   trial_.any_fault = true;
   if (const auto* crash = std::get_if<Crash>(&action); crash != nullptr && crash->power_lost)
@@ -74,7 +75,8 @@ void Prober::write_data() {
   for (std::uint64_t bytes = 0; bytes < load_.data_bytes; bytes += kValueBytes) {
     const std::string value(std::min(kValueBytes, load_.data_bytes - bytes), '.');
     const kv::Put put{"data" + std::to_string(bytes), Bytes::copy_of(value), {}};
-    driver_.perform(Request{.body = kv::Command(put), .timeout = 60s});
+    const auto answered = [this](const Outcome* /*outcome*/) { --data_writes_; };
+    if (driver_.ask({.body = kv::Command(put), .timeout = 60s}, answered)) ++data_writes_;
   }
   writes_data_ = false;
 }
@@ -82,7 +84,7 @@ void Prober::write_data() {
 void Prober::write_later() {
   driver_.after(load_.interval, [this] {
     if (driver_.now() >= end_) return;
-    begin(elections_before_.has_value(), next_for_client_);
+    begin(elections_before_ && data_writes_ == 0, next_for_client_);
     write_later();
   });
 }

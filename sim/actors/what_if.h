@@ -92,6 +92,7 @@ class Prober final : private Witness {
   std::optional<std::uint64_t> elections_before_;  // the first acknowledged write
   Duration longest_failover_{};
   bool writes_data_ = false;
+  std::uint64_t data_writes_ = 0;               // that are not answered yet
   std::map<std::size_t, CatchUp> catching_up_;  // by server
   Duration longest_catch_up_{};
   std::uint64_t snapshot_bytes_sent_ = 0;

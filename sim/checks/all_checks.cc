@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/raft/waits.h"
 #include "sim/checks/clock_checks.h"
 #include "sim/checks/vote_checks.h"
 #include "sim/world/first_disks.h"
@@ -147,9 +148,13 @@ void AllChecks::check_transfer(const Node& node, const Output& output) {
   for (const raft::Event& event : output.events) {
     if (std::holds_alternative<raft::TransferStarted>(event)) began = raft.state().now;
   }
-  if (raft.transferring() && raft.state().now - began > 2 * raft.state().options.election_timeout)
+  if (!raft.transferring()) return;
+  const Instant deadline = std::get<raft::Leader>(raft.role()).transfer->deadline;
+  const Duration longest = std::max(raft.state().options.election_timeout, raft::kLongestTimeout) +
+                           raft::kLongestDiskWait;
+  if (raft.state().now >= deadline || deadline - began > longest)
     violated(ExitCode::kLiveness, "transfer-ends",
-             node.id.name() + " still transfers leadership after two election timeouts");
+             node.id.name() + " transfers leadership for too long");
 }
 
 // Checks that a server that distrusts its state answers no reads.

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "core/base/text.h"
+#include "core/raft/types/overtaking.h"
 #include "sim/world/violation.h"
 
 namespace anchor::sim {
@@ -38,7 +39,39 @@ void SteadyChecks::performing(const Action& action, RequestId /*first*/) {
   const auto* syncs = std::get_if<SetSyncs>(&action);
   if (syncs != nullptr && syncs->servers == Servers::all() && !syncs->lasts && !changed_) return;
   changed_ = std::max(changed_, std::optional(world_.now() + length_of(action).value_or(0s)));
+  if (world_.now() > Instant()) ++changes_;
   term_.reset();
+}
+
+Duration SteadyChecks::distance_of(const Node& node) const {
+  std::vector<Duration> round_trips;
+  for (std::size_t other = 0; other < world_.setup().nodes; ++other) {
+    const Duration delay = world_.network().speed(node.number, other).delay;
+    round_trips.push_back(other == node.number ? Duration() : 2 * delay);
+  }
+  std::ranges::sort(round_trips);
+  return round_trips[round_trips.size() / 2];
+}
+
+std::string SteadyChecks::objection_to(const Node& leader) const {
+  const std::vector<Node>& nodes = world_.nodes();
+  const auto is_sound = [&](const Node& node) {
+    return node.up() && !node.paused && !node.sync && (!node.starved || &node == &leader);
+  };
+  if (changes_ > 1 || !std::ranges::all_of(nodes, is_sound) || nodes.size() < 3) return {};
+  if (leader.starved) {
+    const bool clearly = leader.starved->every - leader.starved->runs >= 80ms;
+    return clearly ? "is starved" : "";
+  }
+  const auto priority = [](const Node& node) {
+    return node.replica->raft().state().options.leader_priority;
+  };
+  for (const Node& other : nodes) {
+    if (priority(other) > priority(leader)) return "has a lower priority than " + other.id.name();
+    if (priority(other) == priority(leader) && distance_of(leader) > 3 * distance_of(other) + 50ms)
+      return "is much further from a quorum than " + other.id.name();
+  }
+  return {};
 }
 
 bool SteadyChecks::quorum_runs() const {
@@ -58,6 +91,8 @@ std::optional<raft::Term> SteadyChecks::working_term() const {
 void SteadyChecks::stepped(const Node& node, const std::vector<Input>& /*inputs*/,
                            const Output& /*output*/) {
   if (!active_ || !quorum_runs()) return;
+  // The first rest of a server that has handed over may have ended.
+  if (changed_ && world_.now() > Instant(std::chrono::minutes(10))) return;
   const bool settled = world_.now() >= changed_.value_or(Instant()) + kSettling;
   if (changed_ && !settled) return;
   const std::optional<raft::Term> term = working_term();
@@ -67,13 +102,16 @@ void SteadyChecks::stepped(const Node& node, const std::vector<Input>& /*inputs*
   }
   if (!term && settled)
     fail("elections-end", "there is no leader after " + duration_text(kSettling));
-  term_ = term;
+  if (!term || std::exchange(term_, term) || !changed_) return;
+  const Node& leader = world_.nodes()[*world_.leader()];
+  if (const std::string objection = objection_to(leader); !objection.empty())
+    fail("better-server-leads", leader.id.name() + " still leads, but " + objection);
 }
 
 void SteadyChecks::sending(const Node& node, const raft::Message& message) {
   // A search for the end of a follower's log may repeat a message or two.
   constexpr std::uint64_t kSlackBytes = 3 << 20;
-  if (!active_) return;
+  if (!active_ || raft::is_heartbeat_or_ping(message.body)) return;
   const Node& receiver = *std::ranges::find(world_.nodes(), message.to.id, &Node::id);
   if (!receiver.up()) return;
   Sent& sent = sent_[{node.number, receiver.number}];

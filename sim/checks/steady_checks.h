@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -14,8 +15,9 @@
 namespace anchor::sim {
 
 // Checks what a cluster promises while its links, disks and processors are only slow: elections
-// end, the leader stays, and little is sent twice. The checks need Setup::steady, and end with the
-// first action that leaves SteadyLimits or is another kind of fault.
+// end, a clearly better server leads and stays, and little is sent twice. The checks need
+// Setup::steady, and end with the first action that leaves SteadyLimits or is another kind of
+// fault.
 class SteadyChecks final : public Witness {
  public:
   // A cluster has this long to settle after a change.
@@ -42,11 +44,17 @@ class SteadyChecks final : public Witness {
   bool quorum_runs() const;
   // Returns the term of the leader if it has committed an entry.
   std::optional<raft::Term> working_term() const;
+  // Returns why another server should lead; an empty text if none is clearly better.
+  std::string objection_to(const Node& leader) const;
+  // Returns the round trip from the server to the nearest quorum.
+  Duration distance_of(const Node& node) const;
 
   const World& world_;
   bool active_;
   // When the last change was made, or ends by itself; nullopt before the first.
   std::optional<Instant> changed_;
+  // The number of changes after the start. After the second, servers may rest.
+  std::uint64_t changes_ = 0;
   // The term of the leader that must stay until the next change.
   std::optional<raft::Term> term_;
   std::map<std::pair<std::size_t, std::size_t>, Sent> sent_;  // by sender and receiver

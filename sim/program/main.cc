@@ -166,6 +166,8 @@ class CommandLine {
     option("--queue", try_.queue, "longest wait of a packet before a busy link");
     app.add_option("--link", try_.links, "links that differ, such as n1,n2:n3=130ms/100Mbit")
         ->type_name("SERVERS:SERVERS=RTT[/RATE]");
+    app.add_option("--priority", try_.priorities, "a server's --leader-priority, such as n1=10")
+        ->type_name("SERVER=N");
     option("--disk", try_.disk, "average time of a sync; a write needs one, and a vote up to four");
     option("--disk-rate", try_.disk_rate, "bytes that a disk writes in a second");
     const auto fault = [&](const char* name, std::vector<std::string>& texts,

@@ -25,6 +25,7 @@ constexpr std::uint64_t kTwiceOneIn = 16;
 // smaller than a pipe's atomic write.
 struct Report {
   std::uint64_t seed;
+  const Profile* profile;  // a forked child has its parent's addresses
   bool begins;
   bool violated;
   ExitCode kind;
@@ -46,6 +47,7 @@ Report run_seed(SimulationOptions options, std::uint64_t seed) {
   }
   Report report{};
   report.seed = seed;
+  report.profile = options.profile;
   if (result.violation) {
     report.violated = true;
     report.kind = result.violation->kind;
@@ -82,7 +84,7 @@ class Swarm {
     pid_t pid = 0;
     int pipe = -1;
     // The seed that the child has begun and not ended.
-    std::optional<std::uint64_t> running{};
+    std::optional<Report> running{};
   };
 
   double elapsed_seconds() const {
@@ -111,12 +113,20 @@ class Swarm {
 
   // Runs in the child process.
   void work(std::uint64_t seed, int pipe) const {
+    // How much more time the first profile has had. The second one begins: its runs are short.
+    WallClock::duration lead{};
     for (; more(seed); seed += options_.jobs) {
+      const bool second = options_.second_profile != nullptr && lead.count() >= 0;
+      SimulationOptions simulation = options_.simulation;
+      if (second) simulation.profile = options_.second_profile;
       Report begin{};
       begin.seed = seed;
+      begin.profile = simulation.profile;
       begin.begins = true;
       write_report(pipe, begin);
-      const Report end = run_seed(options_.simulation, seed);
+      const WallClock::time_point began = WallClock::now();
+      const Report end = run_seed(simulation, seed);
+      lead += (second ? -1 : 1) * (WallClock::now() - began);
       write_report(pipe, end);
       if (end.violated) return;
     }
@@ -143,7 +153,7 @@ class Swarm {
     if (size != sizeof report) return ended(worker);
     worker.next_seed = report.seed + options_.jobs;
     if (report.begins) {
-      worker.running = report.seed;
+      worker.running = report;
       return;
     }
     worker.running.reset();
@@ -157,7 +167,8 @@ class Swarm {
     worker.pid = 0;
     if (worker.running) {
       ++result_.seeds;
-      result_.violations.push_back({*worker.running, ExitCode::kCrash, "crash"});
+      result_.violations.push_back(
+          {worker.running->seed, worker.running->profile, ExitCode::kCrash, "crash"});
       worker.running.reset();
     }
     start(worker);
@@ -167,7 +178,8 @@ class Swarm {
     ++result_.seeds;
     result_.totals.add(report.totals);
     if (report.violated) {
-      result_.violations.push_back({report.seed, report.kind, report.invariant.data()});
+      result_.violations.push_back(
+          {report.seed, report.profile, report.kind, report.invariant.data()});
     }
   }
 

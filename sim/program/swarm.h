@@ -14,6 +14,8 @@ namespace anchor::sim {
 struct SwarmOptions {
   // The options for each seed. Their own seed is ignored.
   SimulationOptions simulation{};
+  // If not null, half of each job's time goes to seeds of this profile.
+  const Profile* second_profile = nullptr;
   std::uint64_t first_seed = 1;
   // If nullopt, as many seeds run as the budget allows.
   std::optional<std::uint64_t> last_seed{};
@@ -28,6 +30,7 @@ struct SwarmOptions {
 
 struct SwarmViolation {
   std::uint64_t seed = 0;
+  const Profile* profile = nullptr;
   ExitCode kind = ExitCode::kSafety;
   std::string invariant;
 };

@@ -23,10 +23,11 @@ OrderedJson cases_json(const Counts& counts) {
   return json;
 }
 
-OrderedJson swarm_json(const SwarmResult& result, const SimulationOptions& options) {
+OrderedJson swarm_json(const SwarmResult& result, SimulationOptions options) {
   const Totals& totals = result.totals;
   OrderedJson violations = OrderedJson::array();
   for (const SwarmViolation& violation : result.violations) {
+    options.profile = violation.profile;
     violations.push_back({{"invariant", violation.invariant},
                           {"seed", violation.seed},
                           {"replay", replay_line(options, violation.seed)}});
@@ -96,6 +97,7 @@ Exit swarm_command(const Arguments& arguments) {
     const auto budget = parse_positive_duration("--budget", arguments.budget);
     if (!budget) return std::unexpected(budget.error());
     options.budget = *budget;
+    if (arguments.profile == "default") options.second_profile = find_profile("brief");
     // New seeds each time: old ones would repeat what they have shown.
     options.first_seed = std::uint64_t{std::random_device()()} << 16;
   }

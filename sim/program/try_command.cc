@@ -42,6 +42,14 @@ Result<std::vector<LineOption>> line_options_of(const TryArguments& arguments) {
       return failure("--link: expected SERVERS:SERVERS=RTT, such as n1,n2:n3=130ms/100Mbit");
     options.push_back({"--link " + harmless(text), *line});
   }
+  for (const std::string& text : arguments.priorities) {
+    const std::size_t equals = text.find('=');
+    if (equals == std::string::npos) return failure("--priority: expected SERVER=N, such as n1=10");
+    const std::string server = text.substr(0, equals);
+    const std::string shown = "--priority " + harmless(text);
+    options.push_back({shown, "0s configure " + server + " priority " + text.substr(equals + 1)});
+    options.push_back({shown, "0s crash " + server + " for 1us"});  // to start with the option
+  }
   for (const std::string& line : arguments.lines)
     options.push_back({"--line " + harmless(in_quotes(line)), line});
   struct Kind {
@@ -75,6 +83,7 @@ Result<Setup> setup_of(const TryArguments& arguments) {
   // Without a dictionary, values keep their size.
   Setup setup{
       .nodes = arguments.nodes, .first_level = kv::kFeatureLevel, .training_bytes = 1ULL << 50};
+  setup.raft.ping_interval = 1s;
   Background& background = setup.background;
   Duration rtt{};
   Duration jitter{};

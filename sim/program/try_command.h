@@ -16,7 +16,8 @@ struct TryArguments {
   std::string loss = "0%";
   std::string bandwidth = "10Gbit";
   std::string queue = "100ms";
-  std::vector<std::string> links;  // each is SERVERS:SERVERS=RTT, perhaps with /BANDWIDTH
+  std::vector<std::string> links;       // each is SERVERS:SERVERS=RTT, perhaps with /BANDWIDTH
+  std::vector<std::string> priorities;  // each is SERVER=N
   std::string disk = "1ms";
   std::string disk_rate = "500MiB";
   std::string election_timeout = "300ms";

@@ -64,7 +64,8 @@ class ActionNotes {
       return "'level' has no effect below the level of the server's data, " +
              std::to_string(node.disk->image().features.level);
     const bool same = configure.election_timeout == node.options.election_timeout &&
-                      configure.feature_level == node.options.feature_level;
+                      configure.feature_level == node.options.feature_level &&
+                      configure.leader_priority == node.options.leader_priority;
     return same ? node.id.name() + " already has these options" : "";
   }
 

@@ -36,6 +36,8 @@ void describe_step(Syntax& syntax, Configure& configure) {
   syntax.option("election-timeout", configure.election_timeout);
   syntax.option_with("level", configure.feature_level != kv::kFeatureLevel,
                      [&] { syntax.convert(configure.feature_level, 1, kv::kFeatureLevel); });
+  syntax.option_with("priority", configure.leader_priority != 0,
+                     [&] { syntax.convert(configure.leader_priority, 0, UINT32_MAX); });
 }
 
 void describe_step(Syntax& syntax, Starve& starve) {
@@ -383,6 +385,7 @@ void visit_settings(const Visit& visit) {
   of_setup("feature-level", &Setup::first_level);
   of_raft("election-timeout", &raft::Options::election_timeout);
   of_raft("heartbeat-interval", &raft::Options::heartbeat_interval);
+  of_raft("ping-interval", &raft::Options::ping_interval);
   of_raft("max-clock-drift", &raft::Options::max_clock_drift_ppm);
   of_raft("append-bytes", &raft::Options::append_bytes);
   of_raft("window-messages", &raft::Options::window_messages);

@@ -77,6 +77,7 @@ struct Configure {
   std::optional<Duration> election_timeout{};  // nullopt: that of the setup
   // An old version differs only in the level that it reports.
   std::uint64_t feature_level = kv::kFeatureLevel;
+  std::uint64_t leader_priority = 0;
 };
 
 struct Pause {

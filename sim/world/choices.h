@@ -38,6 +38,8 @@ enum class Stream : std::uint8_t {
   kRepair,
   kEtcdClients,
   kCompression,
+  kAim,
+  kConditions,
   kCount,
 };
 

@@ -62,7 +62,8 @@ void Disk::begin() {
 
 // As in io::LogStore: a commit to the write-ahead file is one sync, and one to LMDB two. The latter
 // first ends the former's commits with a barrier. The second copy of the hard state is one more.
-DiskEffort Disk::effort() const {
+DiskEffort Disk::effort(bool syncs_slowly) const {
+  constexpr std::uint64_t kHalfFileBytes = 2 << 20;
   constexpr std::uint64_t kWriteAheadLevel = 3;
   constexpr std::uint64_t kLargeCommitBytes = 64 << 10;
   constexpr std::uint64_t kLargeEntryBytes = 2 << 10;
@@ -73,7 +74,9 @@ DiskEffort Disk::effort() const {
     for (const raft::Entry& entry : batch.entries) bytes += raft::entry_bytes(entry);
   }
   const bool writes_ahead = image_.features.level >= kWriteAheadLevel;
-  const bool large = bytes >= std::max(kLargeCommitBytes, entries * kLargeEntryBytes);
+  const bool large =
+      bytes >= kHalfFileBytes ||
+      (!syncs_slowly && bytes >= std::max(kLargeCommitBytes, entries * kLargeEntryBytes));
   if (writes_ahead && !large && std::ranges::none_of(writing_, needs_database)) return {1, bytes};
   const bool barrier = writes_ahead && before_last_commit_;
   const bool copy = std::ranges::any_of(writing_, may_change_stable_state);

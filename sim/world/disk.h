@@ -91,7 +91,7 @@ class Disk {
   // Starts a transaction with all waiting batches. Requires: idle_with_work().
   void begin();
   // Returns what a real server's disk would do for the transaction. Requires: busy().
-  DiskEffort effort() const;
+  DiskEffort effort(bool syncs_slowly) const;
   // Makes the transaction durable and returns the ID of its newest batch. Calls `before` with each
   // batch, when the image contains the earlier ones. Requires: busy().
   raft::WriteId complete(const std::function<void(const raft::PersistBatch&)>& before = nullptr);

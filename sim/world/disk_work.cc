@@ -54,7 +54,9 @@ void DiskWork::write(Node& node, raft::PersistBatch batch) {
 void DiskWork::begin_write(Node& node) {
   if (!node.disk->idle_with_work()) return;
   node.disk->begin();
-  state_.in_process(node, latency(node, Stream::kDiskLatency, node.disk->effort()),
+  const Background& background = state_.setup.background;
+  const Duration sync = node.sync.value_or((background.disk_least + background.disk_most) / 2);
+  state_.in_process(node, latency(node, Stream::kDiskLatency, node.disk->effort(sync > 50ms)),
                     [this, &node] { finish_write(node); });
 }
 
@@ -146,7 +148,8 @@ void DiskWork::work_on_snapshots(Node& node, Output& output) {
   }
   for (const raft::InstallSnapshot& part : output.snapshot_parts) {
     if (part.offset == 0) node.snapshot_begun = state_.now();
-    state_.give(node, SnapshotWritten{part.file, unwritable ? 0 : snapshots.receive(part)});
+    state_.give(node,
+                SnapshotWritten{part.file, unwritable ? 0 : snapshots.receive(part), part.offset});
   }
   if (output.snapshots_kept) snapshots.prune(*output.snapshots_kept);
   go_on_with_snapshots(node);

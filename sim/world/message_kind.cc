@@ -12,9 +12,15 @@ MessageKind kind_of(const raft::Message& message) {
     return reply->pre_vote ? kPreVote : kVote;
   if (const auto* append = std::get_if<raft::AppendEntries>(&message.body))
     return append->entries.empty() ? kHeartbeat : kAppend;
+  if (std::holds_alternative<raft::Heartbeat>(message.body)) return kHeartbeat;
+  if (std::holds_alternative<raft::HeartbeatReply>(message.body)) return kAccept;
+  if (std::holds_alternative<raft::Ping>(message.body)) return kPing;
+  if (std::holds_alternative<raft::Pong>(message.body)) return kPong;
   // The others have the order of the variant.
   constexpr std::size_t kAhead = 4;
-  static_assert(std::variant_size_v<raft::MessageBody> + kAhead == kMessageKinds.size());
+  constexpr std::size_t kWithoutOwnKind = 2;
+  static_assert(std::variant_size_v<raft::MessageBody> + kAhead ==
+                kMessageKinds.size() + kWithoutOwnKind);
   return static_cast<MessageKind>(message.body.index() + kAhead);
 }
 

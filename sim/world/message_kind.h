@@ -29,11 +29,16 @@ enum class MessageKind : std::uint8_t {
   kForward,
   kForwardReply,
   kDigest,
+  kPing,
+  kPong,
 };
 inline constexpr auto kMessageKinds = std::to_array<std::string_view>(
-    {"any", "pre-vote-request", "pre-vote", "vote-request", "vote", "append", "heartbeat", "accept",
-     "reject", "snapshot", "snapshot-accept", "read-request", "read-reply", "timeout-now",
-     "membership-query", "not-member", "forward", "forward-reply", "digest"});
+    {"any",        "pre-vote-request", "pre-vote",         "vote-request",
+     "vote",       "append",           "heartbeat",        "accept",
+     "reject",     "snapshot",         "snapshot-accept",  "read-request",
+     "read-reply", "timeout-now",      "membership-query", "not-member",
+     "forward",    "forward-reply",    "digest",           "ping",
+     "pong"});
 
 MessageKind kind_of(const raft::Message& message);
 // Returns the index that the message is about, which for entries is that of the first; zero if it

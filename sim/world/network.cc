@@ -13,19 +13,20 @@ Network::Network(std::size_t nodes, const Background& faults, Choices& choices, 
       links_(nodes * nodes, Link{{faults.delay_least, faults.bandwidth}}) {}
 
 std::vector<Delivery> Network::send(std::size_t from, std::size_t to, const Bytes& frame,
-                                    Instant now, bool by_copy) {
+                                    Instant now, bool by_copy, bool overtakes) {
   Link& on = link(from, to);
   const std::size_t of = from * nodes_ + to;
   const Delivery plain{now + faults_.delay_least, frame, frame, now, on.connection};
   if (on.perfect && on.speed.set_by == 0) return {plain};
-  if (on.perfect) return {{arrival(on, of, now, frame.size()), frame, frame, now, on.connection}};
+  if (on.perfect)
+    return {{arrival(on, of, now, frame.size(), overtakes), frame, frame, now, on.connection}};
   if (choices_.chance(faults_.loss_ppm, Stream::kLoss, of)) {
     ++counts_.of[FaultCounts::kLost];
     return {};
   }
   std::vector<Delivery> deliveries;
   const auto deliver = [&](Delivery what) {
-    what.at = arrival(on, of, now, what.frame.size());
+    what.at = arrival(on, of, now, what.frame.size(), overtakes);
     what.connection = on.connection;
     deliveries.push_back(std::move(what));
   };
@@ -48,17 +49,29 @@ Delivery Network::duplicate(Past& past, const Delivery& delivery, std::size_t of
   return old.frame.empty() ? delivery : old;
 }
 
-Instant Network::arrival(Link& on, std::size_t of, Instant now, std::uint64_t bytes) {
+Instant Network::arrival(Link& on, std::size_t of, Instant now, std::uint64_t bytes,
+                         bool overtakes) {
   const Speed& speed = on.speed;
   Instant at = now;
   if (speed.bandwidth.limited()) {
     const TcpFlow::Path path{speed.bandwidth, 2 * speed.delay,
                              on.perfect ? 0 : faults_.packet_loss_ppm};
-    at = on.flow.send(path, now, bytes) + resending(path, of, bytes);
+    at = overtakes ? now + queueing(on, path, of, now) : on.flow.send(path, now, bytes);
+    at += resending(path, of, bytes);
   }
   at += speed.delay + (on.perfect ? Duration() : jitter(of));
   if (!faults_.ordered_links && !speed.bandwidth.limited()) return at;
-  return on.last_arrival = std::max(at, on.last_arrival);
+  Instant& last = on.last_arrival[overtakes ? 1 : 0];
+  return last = std::max(at, last);
+}
+
+// A full queue drops packets of all connections. A later heartbeat reveals that.
+Duration Network::queueing(const Link& on, const TcpFlow::Path& path, std::size_t of, Instant now) {
+  constexpr std::uint32_t kOverflowPpm = 20'000;
+  const Duration backlog = on.flow.backlog(path, now);
+  if (backlog < faults_.queue) return backlog;
+  if (!choices_.chance(kOverflowPpm, Stream::kLoss, of)) return faults_.queue;
+  return 2 * faults_.queue + path.round_trip + 50ms;
 }
 
 Duration Network::jitter(std::size_t of) {

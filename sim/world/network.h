@@ -40,9 +40,10 @@ class Network {
   // Returns what arrives, and when: nothing, or the frame and sometimes a duplicate.
   // `by_copy`: whether a process with a copy of the node's disk sends it. Duplicates may be much
   // older frames, but never those of the other process, which has connections of its own.
+  // `overtakes`: whether it takes the second connection, which carries only small messages.
   // Requires: the link is not cut.
   std::vector<Delivery> send(std::size_t from, std::size_t to, const Bytes& frame, Instant now,
-                             bool by_copy = false);
+                             bool by_copy, bool overtakes);
   // Returns whether the connection that carries the delivery still exists.
   bool alive(std::size_t from, std::size_t to, const Delivery& delivery) const {
     return link(from, to).connection == delivery.connection;
@@ -83,7 +84,7 @@ class Network {
     std::uint64_t cut = 0;
     bool perfect = false;
     std::uint64_t connection = 0;
-    Instant last_arrival{};
+    std::array<Instant, 2> last_arrival{};  // on each connection
     // Some earlier frames, to be sent again: the node's own, and those of a process with a copy.
     std::array<Past, 2> past{};
   };
@@ -93,7 +94,9 @@ class Network {
   // Returns the frame again, or a much older one.
   Delivery duplicate(Past& past, const Delivery& delivery, std::size_t of);
   // Returns when a message of this size arrives.
-  Instant arrival(Link& on, std::size_t of, Instant now, std::uint64_t bytes);
+  Instant arrival(Link& on, std::size_t of, Instant now, std::uint64_t bytes, bool overtakes);
+  // Returns how long a message on the second connection is held up by the first one.
+  Duration queueing(const Link& on, const TcpFlow::Path& path, std::size_t of, Instant now);
   // Returns how much longer than the shortest delay a message takes.
   Duration jitter(std::size_t of);
   // Returns how much later a message arrives because TCP must send a packet again.

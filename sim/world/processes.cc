@@ -42,10 +42,11 @@ void Processes::boot(Node& node, const std::optional<repair::Mends>& mends) {
   state_.note(node, "starts, boot " + std::to_string(recovered.raft.boot.value()));
   damage(node, recovered.store);
   recovered.raft.start_number = ++starts_;
-  node.replica.emplace(
+  Replica::Options options =
       replica_options(setup, node.options.election_timeout.value_or(setup.raft.election_timeout),
-                      state_.choices.draw(Stream::kSetup, node.number)),
-      std::move(recovered.raft), std::move(recovered.store));
+                      state_.choices.draw(Stream::kSetup, node.number));
+  options.raft.leader_priority = static_cast<std::uint32_t>(node.options.leader_priority);
+  node.replica.emplace(std::move(options), std::move(recovered.raft), std::move(recovered.store));
   const raft::Raft& raft = node.replica->raft();
   raft::ServerStart hello = raft.state().start;
   // An old version cannot open a newer directory.

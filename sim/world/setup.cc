@@ -22,7 +22,7 @@ bool is_within_steady_limits(const Setup& setup) {
          (given.disk_bytes_per_second == 0 ||
           given.disk_bytes_per_second >= SteadyLimits::kDiskBytesPerSecond) &&
          setup.raft.election_timeout >= usual.election_timeout &&
-         setup.raft.election_timeout <= 1s &&
+         setup.raft.election_timeout <= 1s && setup.raft.ping_interval == 1s &&
          6 * setup.raft.heartbeat_interval <= setup.raft.election_timeout;
 }
 
@@ -44,6 +44,8 @@ Result<void> check_setup(const Setup& setup) {
   if (raft.heartbeat_interval < 1ms || 3 * raft.heartbeat_interval >= raft.election_timeout)
     return failure(
         "the heartbeat interval must be at least 1ms, and below a third of the election timeout");
+  if (raft.ping_interval != Duration() && raft.ping_interval < 100ms)
+    return failure("the ping interval must be at least 100ms");
   if (background.delay_least > background.delay_most ||
       background.disk_least > background.disk_most)
     return failure("a shortest time is above its longest time");
@@ -60,8 +62,9 @@ Result<void> check_setup(const Setup& setup) {
   }
   if (setup.steady && !is_within_steady_limits(setup)) {
     return failure(
-        "'steady' needs 'ordered-links', 'counts-syncs', no random faults, an election timeout "
-        "from 300ms to 1s with six heartbeats, and links and disks within the limits of "
+        "'steady' needs 'ordered-links', 'counts-syncs', 'ping-interval 1s', no random faults, an "
+        "election timeout from 300ms to 1s with six heartbeats, and links and disks within the "
+        "limits of "
         "docs/internals/simulator.md");
   }
   if (setup.digest_interval < 1ms) return failure("the digest interval must be at least 1ms");

@@ -6,6 +6,7 @@
 
 #include "core/codec/message_codec.h"
 #include "core/raft/inspect/peer_checks.h"
+#include "core/raft/types/overtaking.h"
 #include "sim/world/unnamed_members.h"
 #include "sim/world/violation.h"
 
@@ -15,6 +16,8 @@ namespace anchor::sim {
 
 void Transport::send(Node& node, const std::vector<raft::Message>& messages) {
   for (const raft::Message& message : messages) {
+    if (raft::is_heartbeat_or_ping(message.body) && !has_second_connection(node, message.to))
+      continue;
     state_.tell(&Witness::sending, node, message);
     const Bytes frame = codec::encode_message(kClusterId, message);
     std::uint64_t header = 0;
@@ -22,6 +25,16 @@ void Transport::send(Node& node, const std::vector<raft::Message>& messages) {
     state_.timeline.note(header);
     if (!is_unnamed(message.to.id)) post(node, route(node, message.to), message, frame);
   }
+}
+
+// Processes that send no pings or report an older feature level stand for versions without one.
+bool Transport::has_second_connection(const Node& sender, const raft::Peer& to) const {
+  const auto is_old = [](const Node& node) {
+    return node.up() && node.start->feature_level < kv::kFeatureLevel;
+  };
+  const auto receiver = std::ranges::find(state_.nodes, to.id, &Node::id);
+  return state_.setup.raft.ping_interval != Duration() && !is_old(sender) &&
+         receiver != state_.nodes.end() && !is_old(*receiver);
 }
 
 // Returns the process that a message reaches. A process with a copy gets what is sent to its
@@ -64,7 +77,13 @@ void Transport::post(Node& from, Node& to, const raft::Message& message, const B
     hold(from, to, frame, rule->late);
     if (rule->effect == Intercept::Effect::kDelay) return;
   }
-  auto deliveries = state_.network.send(from.number, to.number, frame, state_.now(), from.is_copy);
+  // As in io::PeerLink. Without a limit on the bandwidth, the first connection is never busy.
+  const bool limited = state_.network.speed(from.number, to.number).bandwidth.limited();
+  const bool overtakes = raft::is_heartbeat_or_ping(message.body) ||
+                         (limited && raft::may_overtake(message.body, frame.size()) &&
+                          has_second_connection(from, message.to));
+  auto deliveries =
+      state_.network.send(from.number, to.number, frame, state_.now(), from.is_copy, overtakes);
   if (deliveries.empty()) ends(Fate::kLost);
   for (Delivery& each : deliveries) {
     const Instant arrives = each.at;

@@ -41,6 +41,7 @@ class Transport {
     std::size_t number = 0;  // in `matches_`
   };
 
+  bool has_second_connection(const Node& sender, const raft::Peer& to) const;
   bool reaches(Node& node, const raft::Message& message, const Node& receiver);
   Node& route(const Node& sender, const raft::Peer& to);
   // Returns the rule that decides about the message, and uses it up.

@@ -233,6 +233,20 @@ TEST(Client, ReadsFromNextNodeIfOneDoesNotAnswer) {
   EXPECT_EQ(result.out, "v\n");
 }
 
+// The write may just be slow, and would be as slow at the next node.
+TEST(Client, SendsUnansweredWriteToNextNodeOnlyIfFirstIsNotReady) {
+  for (const bool ready : {false, true}) {
+    FakeNode slow([&](const io::HttpRequest& request) -> std::optional<io::HttpResponse> {
+      if (request.target != "/readyz") return std::nullopt;
+      return response(ready ? 200 : 503, "");
+    });
+    FakeNode node(put_done());
+    const CliResult result = run_cli({"put", "k", "v", "--timeout", "4s", "--endpoints",
+                                      slow.endpoint() + "," + node.endpoint()});
+    EXPECT_EQ(result.code, ready ? ExitCode::kUnknown : ExitCode::kOk) << result.error;
+  }
+}
+
 TEST(Client, ExitsOneOnOtherErrors) {
   FakeNode node(error_response(400, "bad_key"));
   const CliResult result = put(node.endpoint());

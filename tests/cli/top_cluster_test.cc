@@ -76,6 +76,48 @@ TEST(Diagnosis, ReportsNodeThatFollowsAnotherLeader) {
   EXPECT_EQ(findings(cluster.model(2)), Texts{"n3 follows n2 in term 42, but n1 leads in term 42"});
 }
 
+// Makes the two servers, counted from 0, report that they cannot reach each other.
+void cut(FakeCluster& cluster, std::size_t one, std::size_t other) {
+  for (const auto& [from, to] : {std::pair(one, other), std::pair(other, one)}) {
+    cluster[from].more["peers"].push_back(
+        {{"id", cluster[to].id}, {"connected", true}, {"reachable", false}});
+  }
+}
+
+TEST(Diagnosis, CountsToleratedFailuresFromWorkingLinks) {
+  FakeCluster three(3);
+  cut(three, 1, 2);
+  const Diagnosis found = diagnose(three.model(2).cluster);
+  EXPECT_EQ(found.health, Health::kDegraded);
+  EXPECT_EQ(found.quorum.tolerates(), 0);
+  EXPECT_TRUE(found.findings.at(0).text.starts_with("n2 and n3 cannot reach each other"));
+  FakeCluster five(5);
+  cut(five, 1, 2);
+  EXPECT_EQ(diagnose(five.model(2).cluster).quorum.tolerates(), 2);
+  cut(five, 1, 3);
+  EXPECT_EQ(diagnose(five.model(2).cluster).quorum.tolerates(), 1);
+}
+
+TEST(Diagnosis, TellsLongLinkFromStarvedProcess) {
+  FakeCluster cluster(3);
+  cluster[0].more = {{"timing", {{"configured_timeout_ms", 300}}},
+                     {"peers", {{{"id", "n2"}, {"round_trip_us", 150'000}}}}};
+  EXPECT_EQ(findings(cluster.model(2)),
+            Texts{"the links from n1 are long or busy: a round trip takes 150ms to n2"});
+  EXPECT_EQ(diagnose(cluster.model(2).cluster).health, Health::kHealthy);
+  cluster[1].more["timing"] = {{"starved", true}, {"loop_lag_us", 45'000}};
+  EXPECT_EQ(findings(cluster.model(2)),
+            Texts{"n2 is short of processor time: its timers are 45ms late"});
+}
+
+TEST(Diagnosis, ReportsFrequentElections) {
+  FakeCluster cluster(3);
+  cluster[2].more["timing"] = {{"recent_elections", 4}};
+  EXPECT_EQ(findings(cluster.model(2)), Texts{});
+  cluster[2].more["timing"] = {{"recent_elections", 5}};
+  EXPECT_EQ(findings(cluster.model(2)), Texts{"there were 5 elections in the last 5 minutes"});
+}
+
 TEST(Diagnosis, SaysWhatATakeoverWaitsFor) {
   FakeCluster cluster(1);
   cluster[0].more = {{"cluster_id", "0000000000000000"}, {"takeover", "n2 has not answered"}};

@@ -128,9 +128,11 @@ search_regressions() {
 
 # shrink_finding ID SEED: prints the further columns. Fails if the trace is not sound.
 shrink_finding() {
-  local trace=$scratch/traces/$1.trace began=$SECONDS soundness=sound
+  local trace=$scratch/traces/$1.trace began=$SECONDS soundness=sound profile
   rm -f "$trace"
-  "$build/anchor-sim" run --seed "$2" --time 20s --trace "$scratch/whole.trace" &>/dev/null || true
+  profile=$(sed -n 's/^replay: .* --profile //p' "$scratch/run.log" | head -n 1)
+  "$build/anchor-sim" run --seed "$2" --time 20s --profile "$profile" \
+    --trace "$scratch/whole.trace" &>/dev/null || true
   "$build/anchor-sim" shrink "$scratch/whole.trace" -o "$trace" >/dev/null || true
   "$scratch/correct-$target" replay "$trace" &>/dev/null || soundness=unsound
   printf '\t%s\t%s\t%s' "$(wc -l <"$trace")" $((SECONDS - began)) $soundness

@@ -39,6 +39,16 @@ TEST(EtcdOptions, HaveEtcdsDefaults) {
   EXPECT_TRUE(options.notes.empty() && !options.tls.enabled());
 }
 
+TEST(EtcdOptions, IncludeOptionsForRegions) {
+  const Options options =
+      parse({"--leader-priority=7", "--no-moves-for-speed"}, {{"ETCD_SNAPSHOT_RATE", "2MiB"}})
+          .value();
+  EXPECT_EQ(options.leader_priority, 7U);
+  EXPECT_TRUE(options.no_moves_for_speed);
+  EXPECT_EQ(options.snapshot_bytes_per_second, 2U << 20);
+  EXPECT_TRUE(refusal({"--leader-priority=high"}).contains("--leader-priority"));
+}
+
 TEST(EtcdOptions, EachNameIgnoresTheOthersVariables) {
   const Environment both{{"ETCD_NAME", "e"}, {"ANCHOR_ID", "a"}, {"ANCHOR_TLS_CERT", "x"}};
   EXPECT_EQ(parse({}, both)->id, "e");

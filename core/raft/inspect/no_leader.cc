@@ -36,7 +36,7 @@ struct MissingVotes {
 MissingVotes missing_votes(const State& state, const std::vector<ServerId>& voters) {
   // A server that campaigns asks every voter again within two election timeouts. Voting for another
   // candidate in between can add two more.
-  const Duration recent = 4 * state.options.election_timeout;
+  const Duration recent = 4 * state.timeout;
   MissingVotes votes;
   for (const ServerId& id : voters) {
     const std::optional<bool> granted = state.vote_answers.granted_since(id, state.now - recent);

@@ -16,8 +16,7 @@ bool answers(const State& state, const Role& role, const ServerStart& process) {
     return follower_answers(state, *leader, process);
   const auto* follower = std::get_if<Follower>(&role);
   return follower != nullptr && follower->leader == process.peer &&
-         follower->leader_boot == process.boot &&
-         state.now - follower->heard < state.options.election_timeout;
+         follower->leader_boot == process.boot && state.now - follower->heard < state.timeout;
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "core/raft/types/message.h"
 
 #include <algorithm>
+#include <array>
 
 namespace anchor::raft {
 
@@ -47,6 +48,12 @@ bool sound(const FreshnessStamp& stamp) {
          stamp.echo < Instant(std::chrono::years(1000));
 }
 
+bool sound(const Fitness& fitness) {
+  return std::ranges::all_of(
+      std::array{fitness.lag, fitness.sync_time, fitness.distance},
+      [](Duration time) { return time >= Duration() && time <= Fitness::kLongest; });
+}
+
 bool sound(const MemberRecord& record) {
   return record.boot.value() <= kHighest && record.term.value() <= kHighest && sound(record.index);
 }
@@ -59,6 +66,9 @@ bool well_formed(const Message& message, Term own) {
     return sound(*part, message.term);
   }
   if (const auto* request = std::get_if<ForwardRequest>(&message.body)) return sound(*request);
+  if (const auto* pong = std::get_if<Pong>(&message.body)) return sound(pong->fitness);
+  if (const auto* heartbeat = std::get_if<Heartbeat>(&message.body))
+    return heartbeat->silence >= Duration() && heartbeat->silence < std::chrono::years(100);
   if (const auto* request = std::get_if<RequestVote>(&message.body)) {
     return request->campaign_term == (request->pre_vote ? message.term.next() : message.term) &&
            request->last.term <= message.term && !(request->pre_vote && request->transfer);

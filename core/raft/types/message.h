@@ -94,6 +94,8 @@ struct AppendEntries {
   std::optional<FreshnessStamp> stamp{};
   // The leader's member records (member_records.h); empty if unchanged since they were last sent.
   std::vector<MemberRecord> member_records{};
+  // The election timeout that suits the link; zero if the configured one does (waits.h).
+  Duration timeout{};
 
   friend bool operator==(const AppendEntries&, const AppendEntries&) = default;
 };
@@ -135,6 +137,57 @@ struct AppendRejected {
   friend bool operator==(const AppendRejected&, const AppendRejected&) = default;
 };
 
+// A round that may overtake entries, and so says nothing about the log (heartbeats.h). Versions up
+// to 0.4.0 know neither this message nor the next three.
+struct Heartbeat {
+  Round round;
+  // As in AppendEntries.
+  Duration timeout{};
+  // The time since the leader last heard this follower.
+  Duration silence{};
+
+  friend bool operator==(const Heartbeat&, const Heartbeat&) = default;
+};
+
+// The fields are those of AppendAccepted.
+struct HeartbeatReply {
+  Round round;
+  Duration promise{};
+  Instant sent{};
+
+  friend bool operator==(const HeartbeatReply&, const HeartbeatReply&) = default;
+};
+
+// Measures the link between two voters. Its term is zero, like that of a Pong.
+struct Ping {
+  Instant sent{};
+
+  friend bool operator==(const Ping&, const Ping&) = default;
+};
+
+// How well a voter would lead (placement.h).
+struct Fitness {
+  static constexpr Duration kLongest = 60s;
+
+  std::uint32_t priority = 0;
+  // How late its timers usually are.
+  Duration lag{};
+  Duration sync_time{};
+  // Its round trip to the nearest quorum; kLongest if no quorum answers it.
+  Duration distance{};
+  // It has handed leadership over, and does not want it back yet.
+  bool rests = false;
+
+  friend bool operator==(const Fitness&, const Fitness&) = default;
+};
+
+struct Pong {
+  Instant echo{};  // Ping::sent
+  Fitness fitness{};
+
+  friend bool operator==(const Pong&, const Pong&) = default;
+};
+
 // A follower that has reads to serve asks for the commit index (dissertation 6.4). A `context` is
 // never used twice in a boot.
 struct ReadIndexRequest {
@@ -171,12 +224,18 @@ struct InstallSnapshot {
 struct SnapshotAccepted {
   LogPosition position;
   std::uint64_t received_bytes = 0;
+  // Whether the part that this answers began after `received_bytes`, so that an earlier one is
+  // missing. Nullopt from versions up to 0.4.0.
+  std::optional<bool> gap{};
 
   friend bool operator==(const SnapshotAccepted&, const SnapshotAccepted&) = default;
 };
 
 // The leader asks a voter that has its whole log to campaign immediately (dissertation 3.10).
 struct TimeoutNow {
+  // An operator has named the receiver.
+  bool chosen = false;
+
   friend bool operator==(const TimeoutNow&, const TimeoutNow&) = default;
 };
 
@@ -261,7 +320,8 @@ struct ForwardReply {
 using MessageBody =
     LargeVariant<RequestVote, VoteReply, AppendEntries, AppendAccepted, AppendRejected,
                  InstallSnapshot, SnapshotAccepted, ReadIndexRequest, ReadIndexReply, TimeoutNow,
-                 MembershipQuery, NotMember, ForwardRequest, ForwardReply, DigestReport>;
+                 MembershipQuery, NotMember, ForwardRequest, ForwardReply, DigestReport, Heartbeat,
+                 HeartbeatReply, Ping, Pong>;
 
 struct Message {
   Peer from;

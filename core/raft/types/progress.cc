@@ -14,12 +14,22 @@ void Replicate::sent(Index last, std::uint64_t bytes, Instant now) {
   bytes_in_flight += bytes;
 }
 
-void Replicate::acknowledged(Index match) {
+std::optional<Instant> Replicate::acknowledged(Index match) {
+  std::optional<Instant> newest;
   while (!in_flight.empty() && in_flight.front().last <= match) {
+    newest = in_flight.front().sent;
     bytes_in_flight -= in_flight.front().bytes;
     in_flight.pop_front();
     ++window;
   }
+  return newest;
+}
+
+std::uint64_t Progress::bytes_in_flight() const {
+  if (const auto* sending = std::get_if<SendSnapshot>(&state))
+    return sending->sent_bytes - sending->acknowledged_bytes;
+  const auto* probe = std::get_if<Probe>(&state);
+  return probe != nullptr ? probe->bytes : std::get<Replicate>(state).bytes_in_flight;
 }
 
 void Progress::probe_from(Index from) {

@@ -8,6 +8,7 @@
 
 #include <map>
 #include "core/base/time.h"
+#include "core/raft/types/lasting_delay.h"
 #include "core/raft/types/raft_options.h"
 #include "core/raft/types/raft_types.h"
 
@@ -18,6 +19,8 @@ namespace anchor::raft {
 struct Probe {
   // An AppendEntries with entries has not been answered yet. Until then only heartbeats are sent.
   bool waiting = false;
+  // The size of the entries in the last such message.
+  std::uint64_t bytes = 0;
 };
 
 // The leader has found where the logs match, and assumes that entries before `next` will arrive.
@@ -40,7 +43,8 @@ struct Replicate {
 
   bool window_open(const Options& options) const;
   void sent(Index last, std::uint64_t bytes, Instant now);
-  void acknowledged(Index match);
+  // Returns when the newest of the acknowledged messages was sent; nullopt if there is none.
+  std::optional<Instant> acknowledged(Index match);
 };
 
 // The follower needs entries that were compacted, so the leader sends it a snapshot.
@@ -52,8 +56,17 @@ struct SendSnapshot {
   bool has_nothing = false;
   // Number of times that the follower received all of the snapshot and found it damaged.
   int refused = 0;
-  // When the unacknowledged part was last sent again.
-  Instant resent{};
+  // When the transfer began, or the follower was last asked how much it has.
+  Instant asked{};
+  // What a missing part causes. A gap is reported for each part that follows it, so the leader goes
+  // back only once, until there is progress or it asks again.
+  enum class Gap : std::uint8_t { kUnexpected, kSuspected, kFilled };
+  Gap gap = Gap::kUnexpected;
+  // Maximum unacknowledged bytes. It follows what was acknowledged since `measured_from`, when
+  // `measured_bytes` were.
+  std::uint64_t window_bytes = 0;
+  Instant measured_from{};
+  std::uint64_t measured_bytes = 0;
 };
 
 // Entries that the leader retains for a lagging follower: those with an index above `after`. They
@@ -96,7 +109,19 @@ struct Progress {
   // The newest heartbeat round that was sent to the follower, and the newest that it answered.
   Round round_asked{};
   Round round{};
+  // The newest round whose AppendEntries it has answered.
+  Round appended_round{};
+  // When it was last heard at all, and on the connection for entries and snapshots.
   Instant last_heard{};
+  Instant data_heard{};
+  // The election timeout that suits its link (waits.h).
+  Duration timeout{};
+  // How long the newest round took, until that is added to the measurements.
+  std::optional<Duration> round_trip{};
+  // The time from sending entries until they are acknowledged, and when the newest acknowledged
+  // ones were sent.
+  LastingDelay acknowledging{};
+  Instant acknowledged_sent{};
   // The start time of the newest round that the follower has answered.
   Instant led_at{};
   // When the follower's promise not to vote for another candidate ends, on the leader's clock.
@@ -134,6 +159,9 @@ struct Progress {
 
   bool replicating() const { return std::holds_alternative<Replicate>(state); }
   bool heard_within(Duration time, Instant now) const { return now - last_heard < time; }
+  bool answers(Instant now) const { return heard_within(timeout, now); }
+  // Returns the size of the entries or snapshot parts that were sent and not acknowledged.
+  std::uint64_t bytes_in_flight() const;
   void probe_from(Index from);
   // Call when the connection was lost: messages in flight may not have arrived.
   void connection_lost();

@@ -11,9 +11,17 @@ namespace anchor::raft {
 // Requires (checked by `Raft`): heartbeat_interval < election_timeout / 3, and max_clock_drift_ppm
 // < 1,000,000.
 struct Options {
-  // T: a follower campaigns after it has heard no leader for a random time from [T, 2T).
+  // T: a follower campaigns after it has heard no leader for a random time from [T, 2T). Slow links
+  // and disks lengthen that (waits.h).
   Duration election_timeout = 300ms;
   Duration heartbeat_interval = 50ms;
+  // The average time between a voter's pings; zero for none. A leader hands over for priority or
+  // speed only to a voter that answers pings.
+  Duration ping_interval{};
+  // Among fit voters, those with the highest priority should lead.
+  std::uint32_t leader_priority = 0;
+  // Whether a leader that is starved or far from the rest hands over.
+  bool moves_for_speed = true;
   // Maximum deviation of a server's clock from real time. Lease reads and the expiry of clients'
   // leases and sessions depend on it.
   std::uint32_t max_clock_drift_ppm = 10'000;
@@ -26,7 +34,7 @@ struct Options {
   // Size of a snapshot chunk, maximum unacknowledged bytes for each follower, and maximum rate for
   // all followers together.
   std::uint64_t snapshot_chunk_bytes = 256 << 10;
-  std::uint64_t snapshot_window_bytes = 2 << 20;
+  std::uint64_t snapshot_window_bytes = 16 << 20;
   std::uint64_t snapshot_bytes_per_second = 128 << 20;
   // Maximum bytes of entries retained although a snapshot covers them, for slightly slow followers.
   std::uint64_t trailing_bytes = 8 << 20;

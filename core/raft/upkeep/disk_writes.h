@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 #include "core/base/assert.h"
+#include "core/raft/types/lasting_delay.h"
 #include "core/raft/types/step.h"
 
 namespace anchor::raft {
@@ -12,6 +13,9 @@ namespace anchor::raft {
 // Numbers the batches for the disk, and knows which of them are durable.
 class DiskWrites {
  public:
+  // A write of the hard state makes up to this many syncs.
+  static constexpr int kSyncsOfVote = 4;
+
   explicit DiskWrites(Index stored_commit_index) : stored_commit_index_(stored_commit_index) {}
 
   // The id of this step's batch, if there is anything to write.
@@ -19,11 +23,25 @@ class DiskWrites {
   WriteId durable() const { return durable_; }
   // Returns whether a batch that began at `time` or earlier is still being written.
   bool busy_since(Instant time) const { return !began_.empty() && began_.front() <= time; }
+  // Returns when the oldest such batch began; nullopt if there is none.
+  std::optional<Instant> oldest_began() const {
+    return began_.empty() ? std::nullopt : std::optional(began_.front());
+  }
   // The disk writes batches in order, so all earlier ones are durable too.
-  void persisted(WriteId id) {
+  void persisted(WriteId id, Instant now) {
     ANCHOR_ASSERT(id < next_);
+    if (id <= durable_) return;
+    const bool of_hard_state = durable_ < hard_state_write_ && hard_state_write_ <= id;
+    const Duration took = now - std::max(began_.front(), finished_);
+    // Completions that arrive in one step say nothing about the later writes.
+    if (now > finished_) sync_time_.add(of_hard_state ? took / kSyncsOfVote : took, now);
+    if (of_hard_state) hard_state_time_ = now - began_[hard_state_write_ - durable_ - 1];
+    finished_ = now;
     for (; durable_ < id; ++durable_) began_.pop_front();
   }
+  // About how long a sync takes, and how long the last hard state has waited to become durable.
+  const LastingDelay& sync_time() const { return sync_time_; }
+  Duration hard_state_time() const { return hard_state_time_; }
 
   // Call after each change of the hard state. State::send() then holds messages back until this
   // step's batch is durable, so no other server learns of a term or vote that a crash could undo.
@@ -66,6 +84,9 @@ class DiskWrites {
   std::deque<Instant> began_;
   // The batch that holds the hard state; zero if that was durable at the start.
   WriteId hard_state_write_;
+  Instant finished_{};
+  LastingDelay sync_time_;
+  Duration hard_state_time_{};
   bool requested_ = false;
   Index stored_commit_index_;
   std::optional<Instant> commit_index_due_;

@@ -133,7 +133,7 @@ function* messagesOf({ messages, kinds, texts }) {
     const again = last?.term === term && last.fate === fate;
     const nothingNew =
       name === 'heartbeat' || (name === 'accept' ? index <= last?.index : fate !== 0);
-    const routine = arranged !== 0 || name === 'digest' || (again && nothingNew);
+    const routine = arranged !== 0 || ['digest', 'ping', 'pong'].includes(name) || (again && nothingNew);
     if (!routine) said.set(link, { term, fate, index });
     yield {
       type: 'message',

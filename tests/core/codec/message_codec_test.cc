@@ -130,6 +130,23 @@ std::vector<Example> level_5_examples() {
   };
 }
 
+// Returns the messages and fields for slow links.
+std::vector<Example> slow_link_examples() {
+  raft::AppendEntries append = three_entries();
+  append.timeout = 1300ms;
+  const raft::Fitness fitness{
+      .priority = 10, .lag = 2ms, .sync_time = 5ms, .distance = 30ms, .rests = true};
+  return {
+      {"append_entries_with_timeout", append},
+      {"heartbeat", raft::Heartbeat{raft::Round(31), 1300ms, 70ms}},
+      {"heartbeat_reply", raft::HeartbeatReply{raft::Round(31), 300ms, Instant(9s)}},
+      {"ping", raft::Ping{Instant(9s)}},
+      {"pong", raft::Pong{Instant(9s), fitness}},
+      {"snapshot_gap", raft::SnapshotAccepted{{raft::Index(40), raft::Term(8)}, 512, true}},
+      {"timeout_now_chosen", raft::TimeoutNow{true}},
+  };
+}
+
 std::vector<Example> examples() {
   std::vector<Example> all{
       {"request_vote", raft::RequestVote{.campaign_term = raft::Term(10),
@@ -166,6 +183,7 @@ std::vector<Example> examples() {
   };
   std::ranges::move(admin_examples(), std::back_inserter(all));
   std::ranges::move(level_5_examples(), std::back_inserter(all));
+  std::ranges::move(slow_link_examples(), std::back_inserter(all));
   return all;
 }
 

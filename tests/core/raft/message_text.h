@@ -90,6 +90,10 @@ struct TextOfBody {
   std::string operator()(const DigestReport& report) const {
     return "state digest at " + text_of(report.index) + ": " + std::to_string(report.digest);
   }
+  std::string operator()(const Heartbeat&) const { return "heartbeat that overtakes entries"; }
+  std::string operator()(const HeartbeatReply&) const { return "answer to that heartbeat"; }
+  std::string operator()(const Ping&) const { return "ping"; }
+  std::string operator()(const Pong&) const { return "pong"; }
   std::string operator()(const ForwardRequest&) const { return "forwarded request"; }
   std::string operator()(const ForwardReply&) const { return "answer to a forwarded request"; }
 };

@@ -90,6 +90,7 @@ void randomise(FreshnessStamp& stamp) {
 }
 void randomise(AppendEntries& append) {
   randomise_all(append.previous, append.commit_index, append.round, append.entries, append.stamp);
+  append.timeout = static_cast<int>(draw_below(60'000)) * 1ms;
 }
 void randomise(AppendAccepted& accepted) {
   randomise_all(accepted.match_index, accepted.round, accepted.promise, accepted.sent,
@@ -104,7 +105,7 @@ void randomise(InstallSnapshot& install) {
                 install.offset, install.chunk);
 }
 void randomise(SnapshotAccepted& accepted) {
-  randomise_all(accepted.position, accepted.received_bytes);
+  randomise_all(accepted.position, accepted.received_bytes, accepted.gap);
 }
 void randomise(ReadIndexRequest& request) {
   randomise_all(request.context, request.lease);
@@ -112,7 +113,24 @@ void randomise(ReadIndexRequest& request) {
 void randomise(ReadIndexReply& reply) {
   randomise_all(reply.context, reply.requester_boot, reply.read_index, reply.by_lease);
 }
-void randomise(TimeoutNow&) {}
+void randomise(TimeoutNow& request) {
+  randomise(request.chosen);
+}
+void randomise(Heartbeat& heartbeat) {
+  randomise_all(heartbeat.round, heartbeat.silence);
+  heartbeat.timeout = static_cast<int>(draw_below(60'000)) * 1ms;
+}
+void randomise(HeartbeatReply& reply) {
+  randomise_all(reply.round, reply.promise, reply.sent);
+}
+void randomise(Ping& ping) {
+  randomise(ping.sent);
+}
+void randomise(Pong& pong) {
+  Fitness& fitness = pong.fitness;
+  randomise_all(pong.echo, fitness.lag, fitness.sync_time, fitness.distance, fitness.rests);
+  fitness.priority = static_cast<std::uint32_t>(draw_below(UINT32_MAX));
+}
 void randomise(MembershipQuery&) {}
 void randomise(NotMember& answer) {
   randomise(answer.configuration_index);

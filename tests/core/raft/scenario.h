@@ -239,7 +239,7 @@ class Scenario {
     for (const InstallSnapshot& part : receiver.take_parts()) {
       const std::uint64_t end =
           std::min(part.offset + kOptions.snapshot_chunk_bytes, part.file.size_bytes);
-      receiver.step([&](Raft& raft) { raft.snapshot_written(part.file, end); });
+      receiver.step([&](Raft& raft) { raft.snapshot_written(part.file, end, part.offset); });
       if (end < part.file.size_bytes) continue;
       receiver.step([&](Raft& raft) {
         raft.install_snapshot(part.file, configured_.at(part.file.position.index));

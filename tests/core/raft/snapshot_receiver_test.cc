@@ -29,7 +29,7 @@ bool install(Server& server, const SnapshotFile& file) {
 TEST(SnapshotReceiver, AcknowledgesPartsOnceTheyAreWritten) {
   Server server = make_receiver();
   ASSERT_EQ(server.take_parts().size(), 1U);
-  server.step([](Raft& raft) { raft.snapshot_written(snapshot_at(5, 3), 100); });
+  server.step([](Raft& raft) { raft.snapshot_written(snapshot_at(5, 3), 100, 0); });
   const auto accepted = server.take<SnapshotAccepted>(2);
   ASSERT_EQ(accepted.size(), 1U);
   EXPECT_EQ(accepted[0], (SnapshotAccepted{.position = position(5, 3), .received_bytes = 100}));

@@ -59,12 +59,67 @@ void wait_until_resending(Server& leader) {
   }
 }
 
-TEST(SnapshotSender, ResendsUnacknowledgedChunksAfterTimeout) {
+void report_gap(Server& leader, std::uint64_t received_bytes, bool gap) {
+  leader.hear(3, leader.term(), SnapshotAccepted{position(4, 1), received_bytes, gap});
+}
+
+TEST(SnapshotSender, ResendsOnlyOneByteAfterSilence) {
   Server leader = make_sender();
   accept(leader, 100);
   leader.take_chunks();
   wait_until_resending(leader);
+  const auto question = leader.take_chunks();
+  ASSERT_EQ(offsets(question), (Offsets{249}));
+  EXPECT_EQ(question[0].max_bytes, 1U);
+  report_gap(leader, 100, false);
+  EXPECT_TRUE(leader.take_chunks().empty());
+}
+
+// Each chunk after a lost one reports the gap.
+TEST(SnapshotSender, GoesBackOnceForGap) {
+  Server leader = make_sender();
+  accept(leader, 100);
+  leader.take_chunks();
+  report_gap(leader, 100, true);
+  report_gap(leader, 100, true);
   EXPECT_EQ(offsets(leader.take_chunks()), (Offsets{100, 200}));
+}
+
+TEST(SnapshotSender, InfersGapFromOldVersionsAnswerToQuestion) {
+  Server leader = make_sender();
+  accept(leader, 100);
+  leader.take_chunks();
+  accept(leader, 100);
+  EXPECT_TRUE(leader.take_chunks().empty());
+  wait_until_resending(leader);
+  accept(leader, 100);
+  EXPECT_EQ(offsets(leader.take_chunks()), (Offsets{249, 100, 200}));
+}
+
+TEST(SnapshotSender, WidensWindowWhileLinkCarriesIt) {
+  Options options = kSmall;
+  options.snapshot_window_bytes = 1600;
+  Server leader = make_sender(options, 100'000);
+  std::uint64_t received = 0;
+  std::vector<std::size_t> flights;
+  for (int flight = 0; flight < 5; ++flight) {
+    leader.wait(1ms);
+    flights.push_back(leader.take_chunks().size());
+    received += 100 * flights.back();
+    accept(leader, received);
+  }
+  EXPECT_EQ(flights.front(), 4U);
+  EXPECT_EQ(flights.back(), 16U);
+}
+
+TEST(SnapshotSender, KeepsBegunTransferThroughLongPause) {
+  Server leader = make_sender();
+  accept(leader, 100);
+  save(leader, snapshot_at(6, 1));
+  pass(leader, 59s, {2});
+  EXPECT_EQ(base(leader), 4U);
+  pass(leader, 2s, {2});
+  EXPECT_EQ(base(leader), 6U);
 }
 
 TEST(SnapshotSender, RestartsTransferWhenReceivedDataIsDamaged) {
@@ -87,7 +142,7 @@ TEST(SnapshotSender, DoesNotResendChunksOnLateAnswer) {
   EXPECT_TRUE(leader.take_chunks().empty());
   accept(leader, 200);
   wait_until_resending(leader);
-  EXPECT_EQ(offsets(leader.take_chunks()), (Offsets{200}));
+  EXPECT_EQ(offsets(leader.take_chunks()), (Offsets{249}));
 }
 
 // Otherwise the follower would receive and discard the same damaged snapshot again and again.

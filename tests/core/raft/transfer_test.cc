@@ -290,14 +290,30 @@ TEST(StalledDisk, MakesLeaderHandOverAfterElectionTimeout) {
   EXPECT_EQ(leader.take<TimeoutNow>().size(), 1U);
 }
 
-// Afterwards the old leader could not answer the client until its disk has stored the new term.
-TEST(StalledDisk, DelaysHandOverUntilLastEntryIsCommitted) {
+// The next leader would need the slow disk of server 3 or of this server.
+TEST(StalledDisk, CausesNoTransferWithoutFasterQuorumUntilItHangs) {
   Server leader(Start{});
   make_established_leader(leader);
   ASSERT_TRUE(leader.propose());
   acknowledge(leader, 2);
-  pass(leader, kTimeout + kHeartbeat, {2, 3});
-  ASSERT_EQ(leader.count_events<TransferStarted>(), 1U);
+  pass(leader, 10s - kHeartbeat, {2, 3});
+  EXPECT_EQ(leader.count_events<TransferStarted>(), 0U);
+  pass(leader, kHeartbeat, {2, 3});
+  EXPECT_EQ(leader.count_events<TransferStarted>(), 1U);
+}
+
+Server make_leader_whose_disk_has_hung() {
+  Server leader(Start{});
+  make_established_leader(leader);
+  EXPECT_TRUE(leader.propose());
+  acknowledge(leader, 2);
+  pass(leader, 10s, {2, 3});
+  return leader;
+}
+
+// Afterwards the old leader could not answer the client until its disk has stored the new term.
+TEST(StalledDisk, DelaysHandOverUntilLastEntryIsCommitted) {
+  Server leader = make_leader_whose_disk_has_hung();
   EXPECT_TRUE(leader.take<TimeoutNow>().empty());
   acknowledge(leader, 3);
   EXPECT_EQ(leader.take<TimeoutNow>().size(), 1U);
@@ -305,15 +321,23 @@ TEST(StalledDisk, DelaysHandOverUntilLastEntryIsCommitted) {
 
 // Server 3 may lack entries that only the stalled disk has.
 TEST(StalledDisk, MakesLeaderHandOverIfLastEntryCannotBeCommitted) {
-  Server leader(Start{});
-  make_established_leader(leader);
-  ASSERT_TRUE(leader.propose());
-  acknowledge(leader, 2);
-  pass(leader, kTimeout + kHeartbeat, {2, 3});
+  Server leader = make_leader_whose_disk_has_hung();
   ASSERT_TRUE(leader.take<TimeoutNow>().empty());
   pass(leader, kTimeout / 2 + kHeartbeat, {2, 3});
   EXPECT_EQ(leader.take<TimeoutNow>().size(), 1U);
   EXPECT_EQ(leader.count_events<TransferFailed>(), 0U);
+}
+
+// Their disks may be as slow.
+TEST(StalledDisk, CausesNoTransferToFollowersThatWereIdleMeanwhile) {
+  Server leader(Start{});
+  make_established_leader(leader);
+  ASSERT_TRUE(leader.propose());
+  pass(leader, kTimeout - kHeartbeat, {2, 3});
+  acknowledge(leader, 2);
+  acknowledge(leader, 3);
+  pass(leader, kTimeout, {2, 3});
+  EXPECT_EQ(leader.count_events<TransferStarted>(), 0U);
 }
 
 TEST(StalledDisk, DoesNotCauseTransfersInQuickSuccession) {

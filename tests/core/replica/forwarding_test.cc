@@ -87,6 +87,13 @@ TEST(TakenForwards, DistinguishesServersAndTheirBoots) {
   EXPECT_TRUE(forwards.take({raft::id_of(1), raft::Incarnation(5)}, Boot(1), 7));
 }
 
+TEST(TakenForwards, TakesCommandThatManyQueriesHaveOvertaken) {
+  TakenForwards forwards;
+  forwards.begin(Term(1));
+  ASSERT_TRUE(forwards.take(peer_of(1), Boot(1), 100'000, true));
+  EXPECT_TRUE(forwards.take(peer_of(1), Boot(1), 7));
+}
+
 // The window of the older boot is gone, so its forwards may have been taken already.
 TEST(TakenForwards, RefusesForwardsOfOlderBoot) {
   TakenForwards forwards;

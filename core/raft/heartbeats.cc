@@ -1,0 +1,101 @@
+#include "core/raft/heartbeats.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/raft/leader_lease.h"
+#include "core/raft/waits.h"
+
+namespace anchor::raft {
+namespace {
+
+// Such a message need not wait for the hard state, so a slow disk does not look like a cut link.
+void send_without_term(State& state, const Peer& to, MessageBody body) {
+  state.output.messages.push_back(
+      {.from = state.self, .from_boot = state.boot, .to = to, .term = {}, .body = std::move(body)});
+}
+
+}  // namespace
+
+// --- Heartbeats ---------------------------------------------------------------------------------
+
+void send_heartbeat_if_late(State& state, const Leader& leader, const Progress& progress) {
+  if (progress.appended_round >= progress.round_asked) return;
+  const auto asked = round_began(leader, progress.appended_round.next());
+  if (asked && state.now - *asked < state.options.heartbeat_interval / 2) return;
+  state.send(progress.peer, Heartbeat{.round = leader.round,
+                                      .timeout = timeout_to_tell(state, progress),
+                                      .silence = state.now - progress.last_heard});
+}
+
+void handle_heartbeat(State& state, Follower& follower, const Heartbeat& heartbeat) {
+  state.trust.led_by(*follower.leader);
+  if (state.trust.contradicted()) return;
+  follower.reached = std::max(follower.reached, state.now - heartbeat.silence);
+  const Duration promise = record_promise(state);
+  state.send(*follower.leader,
+             HeartbeatReply{.round = heartbeat.round, .promise = promise, .sent = state.now});
+}
+
+// Of the answers that a pause has held up, only the newest counts.
+void measure_followers(State& state, Leader& leader) {
+  for (auto& [id, progress] : leader.followers) {
+    if (const auto sample = std::exchange(progress.round_trip, std::nullopt))
+      state.measurements.add_round_trip(id, *sample, state.now);
+    if (const Measurements::Link* link = state.measurements.link(id))
+      progress.timeout = timeout_for(state.options, link->round_trip.peak(state.now));
+  }
+  state.timeout = measured_timeout(state);
+}
+
+Duration timeout_to_tell(const State& state, const Progress& progress) {
+  return progress.timeout > state.options.election_timeout ? progress.timeout : Duration();
+}
+
+// --- Pings --------------------------------------------------------------------------------------
+
+bool ping_if_due(State& state) {
+  const Duration interval = state.options.ping_interval;
+  const auto due = state.measurements.ping_due();
+  if (interval == Duration() || (due && state.now < *due)) return false;
+  // With a fixed pause, the pings of a process that runs periodically could always be on time.
+  state.measurements.note_pings(state.now,
+                                state.random.between(interval * 3 / 4, interval * 5 / 4));
+  const Configuration& configuration = state.configuration();
+  state.measurements.keep_only(configuration);
+  if (!state.is_voter() || state.removed || state.trust.replaced()) return true;
+  for (const Member& member : configuration.members) {
+    if (member.id != state.self.id && configuration.is_voter(member.id))
+      send_without_term(state, member.peer(), Ping{state.now});
+  }
+  return true;
+}
+
+void handle_ping(State& state, const Message& message, const Ping& ping) {
+  if (state.configuration().has(message.from))
+    send_without_term(state, message.from, Pong{ping.sent, own_fitness(state)});
+}
+
+void handle_pong(State& state, const Role& role, const Message& message, const Pong& pong) {
+  if (!state.configuration().has(message.from)) return;
+  state.measurements.add_fitness(message.from.id, pong.fitness, state.now);
+  // A leader measures with its rounds. The answer to an earlier ping was held up, or is a copy.
+  if (std::holds_alternative<Leader>(role) || pong.echo != state.measurements.pinged()) return;
+  state.measurements.add_round_trip(message.from.id, state.now - pong.echo, state.now);
+}
+
+Fitness own_fitness(const State& state) {
+  const Measurements& measured = state.measurements;
+  const Duration distance = -quorum_value(state.configuration(), [&](const ServerId& id) {
+    if (id == state.self.id) return Duration();
+    const bool answers = measured.fitness(id, state.now) != nullptr;
+    return answers ? -measured.link(id)->round_trip.peak(state.now) : -Fitness::kLongest;
+  });
+  return {.priority = state.options.leader_priority,
+          .lag = std::min(measured.lag(), Fitness::kLongest),
+          .sync_time = state.writes.sync_time().peak(state.now),
+          .distance = distance,
+          .rests = state.now < state.rest.until || state.trust.yielded()};
+}
+
+}  // namespace anchor::raft

@@ -1,0 +1,81 @@
+#include "core/raft/waits.h"
+
+#include <algorithm>
+
+namespace anchor::raft {
+namespace {
+
+// Returns the longest delay within the fastest quorum.
+template <typename DelayOf>
+Duration quorum_delay(const State& state, const DelayOf& delay_of) {
+  return -quorum_value(state.configuration(), [&](const ServerId& id) { return -delay_of(id); });
+}
+
+Duration stretched(Duration patience, Duration timeout, const Options& options) {
+  if (timeout == options.election_timeout) return patience;
+  return patience * timeout.count() / options.election_timeout.count();
+}
+
+}  // namespace
+
+// TCP needs a round trip to replace a lost packet, and a queue may double the round trip before the
+// next measurement shows it. Both can happen twice.
+Duration timeout_for(const Options& options, Duration round_trip) {
+  const Duration wanted = 4 * round_trip + 2 * options.heartbeat_interval;
+  return bounded_timeout(options, std::chrono::floor<std::chrono::milliseconds>(wanted));
+}
+
+Duration bounded_timeout(const Options& options, Duration wanted) {
+  return std::max(options.election_timeout, std::min(wanted, kLongestTimeout));
+}
+
+Duration measured_timeout(const State& state) {
+  return timeout_for(state.options, quorum_delay(state, [&](const ServerId& id) {
+                       const Measurements::Link* link = state.measurements.link(id);
+                       return link == nullptr ? Duration() : link->round_trip.peak(state.now);
+                     }));
+}
+
+Instant campaign_due(const State& state, Duration patience) {
+  return std::max(state.now + stretched(patience, state.timeout, state.options),
+                  state.promise.until);
+}
+
+Instant election_given_up(const State& state, Duration patience) {
+  constexpr std::uint64_t kMostDoublings = 3;
+  const std::uint64_t failed = std::max<std::uint64_t>(state.terms_without_leader, 1) - 1;
+  const Duration doubled = state.options.election_timeout * (1 << std::min(failed, kMostDoublings));
+  const Duration wait = stretched(patience, std::max(state.timeout, doubled), state.options);
+  return std::max(state.now + wait + wait_for_votes(state), state.promise.until);
+}
+
+Duration wait_for_votes(const State& state) {
+  const Duration own_sync = state.writes.sync_time().peak(state.now);
+  const Duration sync = quorum_delay(state, [&](const ServerId& id) {
+    const Fitness* fitness = state.measurements.fitness(id, state.now);
+    return fitness == nullptr ? own_sync : fitness->sync_time;
+  });
+  const Duration vote = std::max(state.writes.hard_state_time(), DiskWrites::kSyncsOfVote * sync);
+  return std::min(2 * vote, kLongestDiskWait);
+}
+
+Duration commit_time(const State& state, const Leader& leader) {
+  return quorum_delay(state, [&](const ServerId& id) {
+    const Progress* progress = leader.follower(id);
+    return (progress == nullptr ? state.writes.sync_time() : progress->acknowledging)
+        .peak(state.now);
+  });
+}
+
+// A message counts only when all of it has arrived.
+Duration wait_for_data(const State& state, const Progress& progress) {
+  // What TCP still carries with 1 % loss and a round trip of 300 ms.
+  constexpr std::uint64_t kSlowestBytesPerMillisecond = 64;
+  const std::uint64_t largest = std::holds_alternative<SendSnapshot>(progress.state)
+                                    ? state.options.snapshot_chunk_bytes
+                                    : kCommandBytesMost;
+  const std::uint64_t bytes = std::min(progress.bytes_in_flight(), largest);
+  return std::chrono::milliseconds(bytes / kSlowestBytesPerMillisecond);
+}
+
+}  // namespace anchor::raft

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstdint>
+
+#include "core/raft/state.h"
+
+namespace anchor::raft {
+
+// How long a server waits for the others. The configured election timeout is the shortest wait.
+// Waits grow with the delays that the server measures, up to a bound, and shrink with them. A wait
+// only decides when a server gives up, so no guarantee depends on it: promises keep the configured
+// length (leader_lease.h).
+
+// The bounds of an election timeout, and of what slow disks add to it. A longer configured timeout
+// still applies.
+inline constexpr Duration kLongestTimeout = 5s;
+inline constexpr Duration kLongestDiskWait = 20s;
+
+// Returns the election timeout for a link with this round trip.
+Duration timeout_for(const Options& options, Duration round_trip);
+// Returns the election timeout for a follower whose leader asks for `wanted`.
+Duration bounded_timeout(const Options& options, Duration wanted);
+// Returns the election timeout for the links to the nearest quorum, as far as they are known.
+Duration measured_timeout(const State& state);
+
+// Returns when a server campaigns if nothing happens from now on. `patience` is from
+// State::random_election_timeout(), and is stretched to State::timeout. A promise to a leader also
+// forbids the server to vote for itself, so the result is not before the promise's end.
+Instant campaign_due(const State& state, Duration patience);
+// The same for a server whose term and vote have just become durable. It also waits for the disks
+// of a quorum, and twice as long after each failed election, up to eight configured timeouts.
+Instant election_given_up(const State& state, Duration patience);
+// Returns how long to allow for the other voters' writes of their hard state.
+Duration wait_for_votes(const State& state);
+
+// Returns how long a quorum has recently needed to store this leader's entries.
+Duration commit_time(const State& state, const Leader& leader);
+// Returns how long to allow for the data that is on its way to the follower, before more of it must
+// have arrived.
+Duration wait_for_data(const State& state, const Progress& progress);
+
+}  // namespace anchor::raft

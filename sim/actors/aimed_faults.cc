@@ -1,0 +1,86 @@
+#include "sim/actors/aimed_faults.h"
+
+#include <algorithm>
+#include <variant>
+
+namespace anchor::sim {
+namespace {
+
+bool is_a_moment(const raft::Event& event) {
+  if (const auto* campaign = std::get_if<raft::CampaignStarted>(&event)) return !campaign->pre_vote;
+  return std::holds_alternative<raft::BecameLeader>(event) ||
+         std::holds_alternative<raft::TransferStarted>(event) ||
+         std::holds_alternative<raft::ConfigurationAppended>(event) ||
+         std::holds_alternative<raft::SnapshotSent>(event) ||
+         std::holds_alternative<raft::SnapshotInstalled>(event) ||
+         std::holds_alternative<raft::LogDamaged>(event) ||
+         std::holds_alternative<raft::LogEndKnown>(event);
+}
+
+}  // namespace
+
+void AimedFaults::start() {
+  if (mix_.aimed_percent != 0) driver_.world().add_witness(*this);
+}
+
+void AimedFaults::stepped(const Node& node, const std::vector<Input>& /*inputs*/,
+                          const Output& output) {
+  if (stopped_ || node.is_copy) return;
+  const bool truncates = output.persist && output.persist->truncate_from;
+  const bool begins_receiving =
+      !output.snapshot_parts.empty() && output.snapshot_parts[0].offset == 0;
+  // Saves are much more frequent than the other moments.
+  const bool saves = output.snapshot_save && draw(16) == 0;
+  if (truncates || begins_receiving || saves || std::ranges::any_of(output.events, is_a_moment))
+    aim_at(node.number);
+}
+
+void AimedFaults::aim_at(std::size_t server) {
+  if (draw(100) >= mix_.aimed_percent) return;
+  const Background& background = mix_.background;
+  const Duration soon =
+      draw(2) == 0 ? Duration() : up_to(2 * (background.delay_most + background.disk_most));
+  driver_.after(soon, [this, server] {
+    if (!stopped_) strike({server});
+  });
+}
+
+void AimedFaults::strike(Server server) {
+  const Duration timeout = mix_.raft.election_timeout;
+  const Duration lasts = std::chrono::floor<std::chrono::milliseconds>(up_to(3 * timeout));
+  const Servers it = Servers::of(server.number);
+  switch (draw(8)) {
+    case 0:
+    case 1:
+      driver_.perform(Crash{.server = server,
+                            .power_lost = draw(2) == 0,
+                            .surviving = static_cast<Surviving>(draw(3)),
+                            .moment = static_cast<CrashMoment>(draw(6)),
+                            .down = draw(2) == 0 ? 1ms : lasts});
+      return;
+    case 2:
+      driver_.perform(Cut{it, Servers::of(Servers::kOthers), draw(2) == 0, lasts});
+      return;
+    case 3:
+      driver_.perform(Pause{server, lasts});
+      return;
+    case 4:
+      driver_.perform(SlowDisk{server, timeout, lasts});
+      return;
+    case 5: {
+      // Its next messages, or those to it, arrive when it has another role.
+      Intercept late{
+          .effect = draw(2) == 0 ? Intercept::Effect::kDelay : Intercept::Effect::kRepeat,
+          .late = lasts,
+          .count = 1 + draw(6),
+          .lasts = timeout};
+      (draw(2) == 0 ? late.from : late.to) = it;
+      driver_.perform(late);
+      return driver_.after(up_to(lasts), [this] { operator_.act_now(); });
+    }
+    default:
+      return operator_.act_now();
+  }
+}
+
+}  // namespace anchor::sim

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "sim/actors/driver.h"
+#include "sim/actors/operator.h"
+#include "sim/actors/profile.h"
+
+namespace anchor::sim {
+
+// Causes faults at the moments that are too short for random ones to meet: when a server campaigns,
+// is elected, hands over, changes the members, or sends, installs or saves a snapshot.
+class AimedFaults final : private Witness {
+ public:
+  // All must outlive the world's last event, and so must this object.
+  AimedFaults(const Mix& mix, Driver& driver, Operator& the_operator, Choices& choices)
+      : mix_(mix), driver_(driver), operator_(the_operator), choices_(choices) {}
+
+  void start();
+  void stop() { stopped_ = true; }
+
+ private:
+  void stepped(const Node& node, const std::vector<Input>& inputs, const Output& output) override;
+  // Strikes the server, or disturbs what it has begun, within the next few messages and writes.
+  void aim_at(std::size_t server);
+  void strike(Server server);
+  std::uint64_t draw(std::uint64_t bound) { return choices_.below(bound, Stream::kAim); }
+  Duration up_to(Duration longest) { return choices_.between(0us, longest, Stream::kAim); }
+
+  const Mix& mix_;
+  Driver& driver_;
+  Operator& operator_;
+  Choices& choices_;
+  bool stopped_ = false;
+};
+
+}  // namespace anchor::sim

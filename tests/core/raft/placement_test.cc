@@ -1,0 +1,116 @@
+#include "core/raft/placement.h"
+
+#include <gtest/gtest.h>
+
+#include <optional>
+
+#include "tests/core/raft/members.h"
+
+// When a leader hands over of its own accord.
+namespace anchor::raft::placement_test {
+namespace {
+
+constexpr Options kPinging{.ping_interval = 1s};
+
+struct Conditions {
+  Fitness second{};
+  Fitness third{};
+  // The leader takes a step only this often.
+  Duration step = 10ms;
+};
+
+Server make_pinging_leader(const Options& options = kPinging) {
+  Server leader(Start{.options = options});
+  make_established_leader(leader);
+  return leader;
+}
+
+// Returns the server that the leader asks to campaign within this time.
+std::optional<int> successor_within(Server& leader, Duration time, const Conditions& conditions) {
+  for (const Instant end = leader.now() + time; leader.now() < end;) {
+    leader.wait(conditions.step);
+    leader.complete_writes();
+    for (const int number : {2, 3}) {
+      if (!leader.take<TimeoutNow>(number).empty()) return number;
+      acknowledge(leader, number);
+      for (const Ping& ping : leader.take<Ping>(number)) {
+        leader.hear(number, leader.term(),
+                    Pong{ping.sent, number == 2 ? conditions.second : conditions.third});
+      }
+    }
+    leader.take<AppendEntries>();
+    leader.take<Heartbeat>();
+  }
+  return std::nullopt;
+}
+
+TEST(Placement, LeaderStaysAmongEquals) {
+  Server leader = make_pinging_leader();
+  EXPECT_FALSE(successor_within(leader, 60s, {}));
+}
+
+TEST(Placement, PriorityOutranksDistance) {
+  Server leader = make_pinging_leader();
+  const Conditions conditions{{.priority = 1}, {.priority = 2, .distance = 200ms}};
+  EXPECT_FALSE(successor_within(leader, 10s, conditions));
+  EXPECT_EQ(successor_within(leader, 30s, conditions), 3);
+}
+
+TEST(Placement, FitnessOutranksPriority) {
+  for (const Fitness& unfit :
+       {Fitness{.priority = 9, .lag = 50ms}, Fitness{.priority = 9, .sync_time = 500ms},
+        Fitness{.priority = 9, .distance = Fitness::kLongest},
+        Fitness{.priority = 9, .rests = true}}) {
+    Server leader = make_pinging_leader();
+    EXPECT_EQ(successor_within(leader, 40s, {{.priority = 1}, unfit}), 2);
+  }
+}
+
+TEST(Placement, StarvedLeaderYieldsToLowerPriorityAndRests) {
+  Server leader = make_pinging_leader({.ping_interval = 1s, .leader_priority = 5});
+  ASSERT_TRUE(successor_within(leader, 60s, {.step = 100ms}));
+  EXPECT_EQ(leader.raft().state().rest.until, leader.now() + std::chrono::minutes(10));
+  EXPECT_EQ(leader.raft().state().rest.next, std::chrono::minutes(20));
+}
+
+TEST(Placement, StarvedLeaderStaysIfOthersAreStarvedToo) {
+  Server leader = make_pinging_leader();
+  EXPECT_FALSE(successor_within(leader, 60s, {{.lag = 40ms}, {.lag = 40ms}, 100ms}));
+}
+
+TEST(Placement, MovesForSpeedCanBeSwitchedOff) {
+  Server leader = make_pinging_leader({.ping_interval = 1s, .moves_for_speed = false});
+  EXPECT_FALSE(successor_within(leader, 60s, {.step = 100ms}));
+  EXPECT_EQ(successor_within(leader, 40s, {{.priority = 1}}), 2);
+}
+
+TEST(Placement, AttemptsThatFailBecomeRare) {
+  Server leader = make_pinging_leader();
+  const Conditions conditions{{.priority = 1}};
+  for (int attempt = 0; attempt < 3; ++attempt)
+    ASSERT_EQ(successor_within(leader, 100s, conditions), 2);
+  EXPECT_FALSE(successor_within(leader, 120s, conditions));
+}
+
+TEST(Placement, OperatorsChoiceLastsAnHour) {
+  Server leader = make_pinging_leader();
+  ASSERT_EQ(leader.transfer(1), id_of(1));
+  const Conditions conditions{.second = {.priority = 1}, .step = 100ms};
+  EXPECT_FALSE(successor_within(leader, kOperatorsChoiceLasts, conditions));
+  EXPECT_EQ(successor_within(leader, 40s, conditions), 2);
+}
+
+TEST(Placement, OnlyNamedTargetCountsAsChosen) {
+  for (const bool named : {false, true}) {
+    Cluster cluster(3);
+    cluster.elect(1);
+    const ServerId target = cluster[1].transfer(named ? std::optional(2) : std::nullopt).value();
+    cluster.settle();
+    const Server& successor = cluster[target == id_of(2) ? 2 : 3];
+    EXPECT_EQ(std::get<Leader>(successor.raft().role()).stays_until > successor.now(), named);
+    EXPECT_EQ(cluster[1].raft().state().rest.until > cluster[1].now(), !named);
+  }
+}
+
+}  // namespace
+}  // namespace anchor::raft::placement_test

@@ -1,0 +1,87 @@
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "sim/trace/tried_seed.h"
+#include "sim/world/tcp_flow.h"
+#include "tests/sim/traces.h"
+
+// What clusters with default options promise on slow links, disks and processors.
+namespace anchor::sim::conditions_test {
+namespace {
+
+constexpr std::uint64_t kMiB = 1 << 20;
+
+Trial tried(const std::string& lines, Duration time, const Prober::Load& load = {}) {
+  const std::string settings = "ordered-links\ncounts-syncs\nping-interval 1s\nfeature-level 5\n";
+  const TriedSeed trial = try_seed({trace_of(settings + lines), time, load}, 1);
+  EXPECT_FALSE(trial.result.violation);
+  return trial;
+}
+
+TEST(TcpFlow, FastLinkNeedsRoundTripsToOpenItsWindow) {
+  const TcpFlow::Path path{{1'000'000'000}, 100ms};
+  TcpFlow flow;
+  EXPECT_EQ(std::chrono::floor<std::chrono::duration<int, std::deci>>(
+                flow.send(path, Instant(), kMiB) - Instant()),
+            600ms);
+}
+
+TEST(TcpFlow, NearLinkIsLimitedByItsBandwidth) {
+  const TcpFlow::Path path{{8'000'000}, 1ms};
+  const Duration time = TcpFlow().send(path, Instant(), 1'000'000) - Instant();
+  EXPECT_GE(time, 1s);
+  EXPECT_LT(time, 1100ms);
+}
+
+TEST(Conditions, LargeValuesCauseNoElectionAndDoNotFail) {
+  const Trial trial = tried("bandwidth 20Mbit\n0s link all to all rtt 40ms", 8s, {1700ms, kMiB});
+  EXPECT_GE(trial.writes, 3U);
+  EXPECT_EQ(trial.elections + trial.refused + trial.unknown, 0U);
+}
+
+TEST(Conditions, MoreThanLinkCarriesIsRefused) {
+  const Trial trial = tried("bandwidth 10Mbit", 8s, {20ms, 64 << 10});
+  EXPECT_EQ(trial.elections, 0U);
+  EXPECT_GT(trial.refused, trial.unknown);
+}
+
+TEST(Conditions, LostPacketsRarelyCauseElections) {
+  const Trial trial =
+      tried("bandwidth 100Mbit\npacket-loss 1%\n0s link all to all rtt 150ms", 120s, {500ms});
+  EXPECT_EQ(trial.elections, 0U);
+}
+
+TEST(Conditions, SnapshotIsSentOnceDespitePause) {
+  const Trial trial = tried(
+      "bandwidth 20Mbit\nsnapshot-bytes 1MiB\ntail-bytes 0\n0s crash n3 for 10s\n"
+      "11s pause n3 for 1s",
+      20s, {.interval = 500ms, .data_bytes = 6 * kMiB});
+  EXPECT_LT(trial.catch_up.value(), 5s);
+  EXPECT_GE(trial.snapshot_percent, 100U);
+  EXPECT_LE(trial.snapshot_percent, 120U);
+}
+
+TEST(Conditions, SlowDisksKeepLeaderAndElectAnother) {
+  const std::string disks = "0s syncs all 1s\n";
+  EXPECT_EQ(tried(disks, 60s, {500ms}).elections, 0U);
+  EXPECT_TRUE(tried(disks + "40s crash leader", 100s, {500ms}).failover);
+}
+
+TEST(Conditions, SlowDisksTakeValuesOfKilobytes) {
+  EXPECT_EQ(tried("0s syncs all 700ms", 30s, {50ms, 8 << 10}).unknown, 0U);
+}
+
+TEST(Conditions, FarLeaderAlsoMovesUnderLoad) {
+  const Trial trial =
+      tried("bandwidth 1Gbit\n3s link leader to others rtt 200ms", 35s, {20ms, 24 << 10});
+  EXPECT_EQ(trial.elections, 1U);
+}
+
+TEST(Conditions, StarvedOrFarLeaderMovesOnce) {
+  for (const std::string change : {"starve leader", "link leader to others rtt 200ms"})
+    EXPECT_EQ(tried("5s " + change, 120s, {500ms}).elections, 1U) << change;
+}
+
+}  // namespace
+}  // namespace anchor::sim::conditions_test
