@@ -4,6 +4,7 @@
 // chaos MINUTES builds and runs this program.
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <iostream>
 #include <optional>
@@ -37,6 +38,7 @@ struct Options {
   std::uint64_t seed = 0;
   std::size_t servers = 5;
   std::size_t watchers = 6;
+  bool slow_links = false;
   ClientsOptions clients{};
   HoldersOptions holders{};
   std::string directory = "build/chaos-data";
@@ -51,6 +53,7 @@ class Run {
         nemesis_(wire_, cluster_.nodes(), options.seed) {
     const Host& here = wire_.host(options_.servers);
     here.enter();
+    if (options_.slow_links) slow_links_down();
     std::vector<cluster::Endpoint> endpoints;
     for (std::size_t i = 0; i < options_.servers; ++i) {
       const cluster::NodeSetup setup{.host = wire_.host(i).address(),
@@ -112,6 +115,20 @@ class Run {
   }
 
  private:
+  void slow_links_down() {
+    constexpr std::array kRoundTrips{20ms, 70ms, 150ms, 300ms};
+    constexpr std::array<std::uint64_t, 3> kMegabits{10, 20, 100};
+    std::mt19937_64 random(options_.seed);
+    for (std::size_t one = 0; one < options_.servers; ++one) {
+      for (std::size_t other = 0; other < one; ++other) {
+        const Speed speed{kRoundTrips.at(random() % kRoundTrips.size()) / 2,
+                          kMegabits.at(random() % kMegabits.size())};
+        wire_.set_speed(one, other, speed);
+        wire_.set_speed(other, one, speed);
+      }
+    }
+  }
+
   // Repairs everything. After that, clients must be served soon.
   void require_service(int round) {
     const auto mended = Clock::now();
@@ -213,6 +230,8 @@ int main(int argc, char** argv) {
   const CLI::Range for_both_apis(2, 10000);
   app.add_option("--clients", options.clients.clients)->check(for_both_apis)->capture_default_str();
   app.add_option("--watchers", options.watchers)->check(for_both_apis)->capture_default_str();
+  app.add_flag("--slow-links", options.slow_links,
+               "links between servers have 10 to 100 Mbit/s and round trips of up to 300 ms");
   app.add_option("--dir", options.directory, "directory for data and logs; its content is deleted")
       ->capture_default_str();
   CLI11_PARSE(app, argc, argv);

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <string_view>
 #include <tuple>
 
@@ -18,10 +19,22 @@ constexpr std::size_t kPacketBytesMost = 64 << 10;
 constexpr std::size_t kHeaderBytes = 20;
 constexpr std::size_t kLastByteOfDestination = 19;
 
+// Returns how long the packet travels; nullopt if the queue is full.
+std::optional<Clock::duration> travel_time(Speed& speed, std::size_t bytes) {
+  if (speed.megabits_per_second == 0) return Clock::duration();
+  const Clock::time_point now = Clock::now();
+  if (speed.free_at - now > 100ms) return std::nullopt;
+  const std::chrono::nanoseconds sending(8000 * bytes / speed.megabits_per_second);
+  speed.free_at = std::max(speed.free_at, now) + sending;
+  return speed.free_at - now + speed.delay;
+}
+
 }  // namespace
 
 Wire::Wire(std::size_t hosts, std::uint64_t seed)
-    : random_(seed), links_(hosts, std::vector<Link>(hosts)) {
+    : random_(seed),
+      links_(hosts, std::vector<Link>(hosts)),
+      speeds_(hosts, std::vector<Speed>(hosts)) {
   for (std::size_t i = 0; i < hosts; ++i) {
     hosts_.push_back(std::make_unique<Host>(static_cast<std::uint8_t>(i + 1)));
   }
@@ -41,6 +54,11 @@ Link Wire::link(std::size_t from, std::size_t to) const {
 void Wire::set_link(std::size_t from, std::size_t to, const Link& link) {
   const std::scoped_lock lock(mutex_);
   links_[from][to] = link;
+}
+
+void Wire::set_speed(std::size_t from, std::size_t to, const Speed& speed) {
+  const std::scoped_lock lock(mutex_);
+  speeds_[from][to] = speed;
 }
 
 WireCounts Wire::counts() const {
@@ -89,7 +107,8 @@ void Wire::carry(std::size_t from, std::string_view packet) {
     ++counts_.cut;
     return;
   }
-  if (chance(link.loss_ppm)) {
+  const auto travel = travel_time(speeds_[from][to], packet.size());
+  if (!travel || chance(link.loss_ppm)) {
     ++counts_.lost;
     return;
   }
@@ -97,7 +116,7 @@ void Wire::carry(std::size_t from, std::string_view packet) {
   counts_.duplicated += twice ? 1 : 0;
   for (int copy = 0; copy < (twice ? 2 : 1); ++copy) {
     ++counts_.carried;
-    if (link.delay_most == Duration()) {
+    if (link.delay_most == Duration() && *travel == Duration()) {
       // A full queue drops the packet, as queues do.
       static_cast<void>(!::write(hosts_[to]->wire(), packet.data(), packet.size()));
       continue;
@@ -105,7 +124,7 @@ void Wire::carry(std::size_t from, std::string_view packet) {
     ++counts_.delayed;
     const auto most = static_cast<std::uint64_t>(link.delay_most.count());
     const auto delay = std::chrono::microseconds(random_() % (most + 1));
-    late_.push({Clock::now() + delay, ++last_ordinal_, to, std::string(packet)});
+    late_.push({Clock::now() + *travel + delay, ++last_ordinal_, to, std::string(packet)});
   }
 }
 

@@ -29,6 +29,14 @@ struct Link {
   Duration delay_most{};
 };
 
+// A link's lasting speed. Packets that would queue for more than 100 ms are dropped.
+struct Speed {
+  Duration delay{};
+  std::uint64_t megabits_per_second = 0;  // zero: neither a limit nor a delay
+  // When the link has sent the packets in its queue.
+  Clock::time_point free_at{};
+};
+
 struct WireCounts {
   std::uint64_t carried = 0;
   std::uint64_t cut = 0;
@@ -50,6 +58,7 @@ class Wire {
   const Host& host(std::size_t number) const { return *hosts_[number]; }
   Link link(std::size_t from, std::size_t to) const;
   void set_link(std::size_t from, std::size_t to, const Link& link);
+  void set_speed(std::size_t from, std::size_t to, const Speed& speed);
   WireCounts counts() const;
 
  private:
@@ -77,6 +86,7 @@ class Wire {
 
   mutable std::mutex mutex_;  // protects the members below
   std::vector<std::vector<Link>> links_;
+  std::vector<std::vector<Speed>> speeds_;
   WireCounts counts_;
 
   std::atomic<bool> stopping_ = false;
