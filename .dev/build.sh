@@ -57,5 +57,5 @@ cmd_clean() {
   for directory in build/{roots,release.part}; do
     [[ ! -d $directory ]] || as_root rm -rf "$directory"
   done
-  rm -rf build build-{asan,clang,dev,fuzz,mutants,tidy,tsan}
+  rm -rf build build-{asan,branches,clang,dev,fuzz,mutants,tidy,tsan}
 }

@@ -18,7 +18,24 @@ simulate_profiles() {
   done
 }
 
+# report_branches [ARGUMENTS]: prints the branches that a swarm with these arguments rarely takes.
+report_branches() {
+  local counts=build-branches/counts
+  (($# > 0)) || set -- --budget 60s
+  build branches anchor-sim
+  rm -f $counts.*
+  # With %c the counters live in the file, so those of the swarm's child processes are kept too.
+  LLVM_PROFILE_FILE=$counts.%craw build-branches/anchor-sim swarm --jobs 1 "$@" >&2
+  llvm-profdata-19 merge $counts.raw -o $counts.merged
+  llvm-cov-19 export --skip-functions --skip-expansions --instr-profile $counts.merged \
+    build-branches/anchor-sim core/{raft,repair,storage} | /usr/bin/python3 .dev/rare_branches.py
+}
+
 cmd_sim() {
+  if [[ ${1:-} == --branches ]]; then
+    report_branches "${@:2}"
+    return
+  fi
   build release anchor-sim
   case $* in
     --profiles*) simulate_profiles "${*:2}" ;;
