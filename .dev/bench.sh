@@ -25,6 +25,9 @@ bench_usage() {
   bench stalls [OPTIONS]   measure how long commands on a million keys stall the loop
   bench metrics            measure the cost of scraping /metrics every second
   bench failover [OPTIONS] measure the time without writes after the leader is killed
+  bench conditions [OPTIONS] [ROW...]
+                           run anchor and etcd on slow links, disks and processors, and compare
+                           anchor with the simulator's prediction; needs root
   bench history            measure the memory and time that a long history costs
   bench build              only build the programs build/bench_*
 
@@ -94,6 +97,11 @@ cmd_bench() {
       install_missing iproute2 openssl xz-utils
       choose_bench_etcd
       ! records_control_plane "${@:2}" || find_kubernetes
+      ;;
+    conditions)
+      install_missing iproute2
+      targets=(anchor anchor-sim)
+      choose_bench_etcd
       ;;
     cpu) install_missing linux-perf time ;;
     failover) targets=(anchor bench_failover) ;;

@@ -1,0 +1,213 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+const conditionsHelp = `./dev bench conditions [OPTIONS] [ROW...]
+
+Runs three servers of anchor and of etcd, with their default options, on slow links, disks and
+processors, and compares anchor with the prediction of "anchor-sim try". Fails if anchor misses a
+row's demand, or if the prediction disagrees. All rows take about an hour.
+
+--systems NAME,...    anchor, etcd (default: both)
+--percent N           scales how long the conditions last, but no time limit (default: 100)
+--queue-ms N          each link queues the packets of this time, and drops more (default: 100)
+
+ROW is the name of a row, or its beginning, such as "large". The names give each link's rate in
+Mbit/s and its round trip in milliseconds.
+
+  row                          condition                      demand
+  lan                          20 small writes a second       no election, and no failed write
+  small-10-1, small-10-300,    the same                       the same
+    small-20-40,
+    small-100-150,
+    small-100-300
+  large-10-1, and so on        values of 1 MiB, at a quarter  no election; no write fails that plain
+                               of the link's rate             TCP carries within 4 s
+  overload-10-40               such values at three times     refusals, and no election
+                               the link's rate
+  loss-100-150                 1 % of the packets are lost    at most one election in ten minutes
+  snapshot-20-40,              a follower needs 64 MiB, and   at most 120 % of the snapshot's bytes,
+    snapshot-100-300           pauses twice for a second      at 70 % of plain TCP's rate; no write
+                                                              fails at the other servers
+  syncs-250ms, syncs-1s        all syncs become this slow;    no election before the kill; writes
+                               later the leader is killed     resume within a minute
+  leader-starved               runs 10 ms of each 100 ms      another server leads within a minute,
+  leader-far                   is 200 ms from the others      and stays
+
+Each server has a network namespace with a tun device. This program relays the packets, and TCP
+uses CUBIC. That needs root or "unshare --map-root-user", /dev/net/tun, and Linux 5.19.
+
+Clients reach each server directly. They write to each server in turn, do not wait for earlier
+answers, repeat nothing, and give up after 5 s. They use anchor's HTTP API and etcd's JSON gateway.
+A refused write (anchor's 503) was certainly not applied; any other failure has an unknown outcome.
+Elections are new terms. In the rows "snapshot", etcd runs with --snapshot-count 1000.
+
+The prediction is the median of five seeds, for the measured time of this machine's syncs. It
+agrees if it holds or misses the demand as anchor does. For small values without loss, the median
+latencies must also be within a factor of two.`
+
+var conditionsTable = []line{
+	{"row", "{row}"},
+	{"system", "{system}"},
+	{"elections", "{elections}"},
+	{"writes", "{writes}"},
+	{"refused", "{refused}"},
+	{"unknown outcomes", "{unknown}"},
+	{"median", "{p50 ms}"},
+	{"details", "{details}"},
+	{"demand", "{demand}"},
+	{"prediction", "{prediction}"},
+}
+
+// A condition is a row of the table.
+type condition struct {
+	name       string
+	link       link
+	valueBytes int
+	rate       float64 // writes a second
+	duration   time.Duration
+	scenario   scenario
+}
+
+const smallValue = 100
+
+var lan = link{roundTrip: 400 * time.Microsecond}
+
+func (s setup) queue() time.Duration { return time.Duration(s.number("queue-ms")) * time.Millisecond }
+
+// Returns all rows, for the options of this run.
+func allConditions(s setup) (all []condition) {
+	// `share` is the part of the link's rate that large values take, or 0 for small values.
+	add := func(name string, l link, share float64, seconds int, what scenario) {
+		l.queue = s.queue()
+		c := condition{name: name, link: l, valueBytes: smallValue, rate: 20, scenario: what,
+			duration: time.Duration(seconds*s.number("percent")) * time.Second / 100}
+		if l.megabits > 0 {
+			c.name = fmt.Sprintf("%s-%d-%d", name, l.megabits, l.roundTrip.Milliseconds())
+		}
+		if share > 0 {
+			c.valueBytes, c.rate = mebibyte, share*l.bytesPerSecond()/mebibyte
+		}
+		all = append(all, c)
+	}
+	wan := func(megabits int, milliseconds time.Duration) link {
+		return link{megabits: megabits, roundTrip: milliseconds * time.Millisecond}
+	}
+	add("lan", lan, 0, 30, steady(isUndisturbed))
+	for _, l := range []link{wan(10, 1), wan(10, 300), wan(20, 40), wan(100, 150), wan(100, 300)} {
+		add("small", l, 0, 30, steady(isUndisturbed))
+		add("large", l, 0.25, 60, steady(isUndisturbed))
+	}
+	add("overload", wan(10, 40), 3, 60, steady(refusesWithoutElection))
+	lossy := wan(100, 150)
+	lossy.lossPercent = 1
+	add("loss", lossy, 0, 600, steady(electsRarely))
+	add("snapshot", wan(20, 40), 0, 0, catchUp())
+	add("snapshot", wan(100, 300), 0, 0, catchUp())
+	add("syncs-250ms", lan, 0, 30, slowSyncs(250*time.Millisecond))
+	add("syncs-1s", lan, 0, 30, slowSyncs(time.Second))
+	add("leader-starved", lan, 0, 60, starvedLeader())
+	add("leader-far", lan, 0, 60, farLeader(200*time.Millisecond))
+	return all
+}
+
+func conditions() measurement {
+	return measurement{help: conditionsHelp, operands: "[a-z][a-z0-9-]*",
+		options: options{"systems": {"anchor,etcd", systemList}, "percent": {"100", positive},
+			"queue-ms": {"100", positive}},
+		run: compareConditions, part: measureCondition}
+}
+
+// Returns the rows that the operands name, or all rows if there are no operands.
+func selectedConditions(s setup) (selected []condition) {
+	for _, operand := range s.Operands {
+		before := len(selected)
+		for _, c := range allConditions(s) {
+			if strings.HasPrefix(c.name+"-", operand+"-") {
+				selected = append(selected, c)
+			}
+		}
+		if len(selected) == before {
+			fail("unknown row '%s'; see ./dev bench conditions --help", operand)
+		}
+	}
+	return choose(s.Operands == nil, allConditions(s), selected)
+}
+
+func compareConditions(r *run) {
+	selected := selectedConditions(r.setup)
+	// Debian has ip in a directory that only root's PATH includes.
+	os.Setenv("PATH", os.Getenv("PATH")+":/usr/sbin")
+	// Names what this machine lacks once, and not for each row.
+	newHost(1)
+	if r.has("systems", "anchor") {
+		must(exec.LookPath(r.anchor()))
+		must(exec.LookPath(filepath.Join(r.Programs, "anchor-sim")))
+	}
+	if r.has("systems", "etcd") {
+		r.note("The comparison is with %s.", etcdTitle())
+	}
+	var rows []figures
+	add := func(c condition, system string, f figures) {
+		rows = append(rows, f.add("", figures{"row": c.name, "system": system}))
+		progress("%s", f.fill("{row}, {system}: {demand}; {elections} elections, {writes} writes, "+
+			"{refused} refused, {unknown} unknown, median {p50 ms}; {details}"))
+	}
+	for _, c := range selected {
+		for _, system := range r.list("systems") {
+			part := r.on(system)
+			part.Operands = []string{c.name}
+			measured := figures{}.add("", find(r.measure(part), c.name))
+			add(c, system, c.judge(measured))
+			if system == "anchor" {
+				predicted := c.judge(predict(r.setup, c, measured))
+				predicted["prediction"] = c.agreement(measured, predicted)
+				add(c, "try", predicted)
+				r.failed = r.failed || measured["demand"] != "holds" ||
+					predicted["prediction"] != "agrees"
+			}
+		}
+	}
+	printColumns(conditionsTable, rows)
+	r.note("TCP uses CUBIC. Each direction of a link has a drop-tail queue of %v at its rate.",
+		r.queue())
+}
+
+func measureCondition(part *cluster) {
+	c := selectedConditions(part.setup)[0]
+	syncSeconds := timeSync(part.path("sync"))
+	servers := newSites(part.setup, c.link)
+	f := c.scenario.measure(c, servers)
+	servers.killAll()
+	report(c.name, f.add("", figures{"sync": syncSeconds}))
+}
+
+// Adds "demand" and "details" to the figures. The figure "problem" says why others are missing.
+func (c condition) judge(f figures) figures {
+	f["demand"] = choose(f["problem"] == nil && c.scenario.holds(c, f), "holds", "**missed**")
+	f["details"] = f.fill(choose(f["problem"] == nil, c.scenario.details, "{problem}"))
+	if f["unpredicted"] != nil {
+		delete(f, "demand")
+	}
+	return f
+}
+
+func (c condition) agreement(measured, predicted figures) string {
+	ratio := predicted.number("p50") / measured.number("p50")
+	switch {
+	case predicted["demand"] == nil:
+		return "**missing**"
+	case predicted["demand"] != measured["demand"]:
+		return "**another outcome**"
+	case c.valueBytes == smallValue && c.link.lossPercent == 0 && (ratio < 0.5 || ratio > 2):
+		return "**" + formatNumber(ratio) + " times the latency**"
+	}
+	return "agrees"
+}

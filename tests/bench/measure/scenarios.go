@@ -1,0 +1,291 @@
+// What happens in each row of `bench conditions`, on real servers and in the simulator.
+
+package main
+
+import (
+	"fmt"
+	"math"
+	"path/filepath"
+	"sync/atomic"
+	"syscall"
+	"time"
+)
+
+type scenario struct {
+	measure func(condition, *sites) figures
+	predict func(c condition, measured figures, try simulator) figures
+	holds   func(condition, figures) bool // the demand, for measured and predicted figures
+	details string                        // a cell with the scenario's own figures
+}
+
+// Starts all servers, and returns the leader as awaitLeader does.
+func (c *sites) startAll(etcdOptions ...string) *site {
+	for _, s := range c.all {
+		c.start(s, etcdOptions...)
+	}
+	return c.awaitLeader()
+}
+
+func noLeader() figures { return figures{"problem": "no steady leader within a minute"} }
+
+// --- Links that are slow from the start ---
+
+func isUndisturbed(_ condition, f figures) bool {
+	return f.number("elections") == 0 && f.number("failed") <= 0 && f.number("writes") > 0
+}
+
+func refusesWithoutElection(_ condition, f figures) bool {
+	return f.number("elections") == 0 && f.number("refused") > 0
+}
+
+func electsRarely(c condition, f figures) bool {
+	return f.number("elections") <= math.Ceil(c.duration.Minutes()/10) && f.number("writes") > 0
+}
+
+func steady(demand func(condition, figures) bool) scenario {
+	return scenario{measure: measureSteady, holds: demand,
+		details: "plain TCP carries a value in {plain ms}",
+		predict: func(c condition, _ figures, try simulator) figures { return try(c.duration) }}
+}
+
+func measureSteady(c condition, servers *sites) figures {
+	const requestSeconds = 4 // after which anchor gives up a request
+	plain := timePlainTCP(servers.all[0].host, servers.all[1].host, c.valueBytes)
+	leader := servers.startAll()
+	if leader == nil {
+		return noLeader()
+	}
+	// A value that is written at a follower crosses two links, one after the other.
+	excused := map[*site]bool{}
+	for _, s := range servers.all {
+		if plain*choose(s == leader, 1.0, 2.0) > requestSeconds {
+			excused[s] = true
+		}
+	}
+	finish := servers.startWrites(c.rate, c.valueBytes, excused)
+	time.Sleep(c.duration)
+	return finish().add("", figures{"plain": plain})
+}
+
+// --- A follower that needs a snapshot ---
+
+const (
+	snapshotData = 64 * mebibyte // anchor's first snapshot is due after this much log
+	pauseCount   = 2
+	pauseLength  = time.Second
+	pausePeriod  = 3 * time.Second
+)
+
+// Returns the time after which a transfer counts as failed.
+func catchUpLimit(l link) time.Duration {
+	return time.Duration(30+2*snapshotData/l.bytesPerSecond()) * time.Second
+}
+
+func catchUp() scenario {
+	return scenario{measure: measureCatchUp, predict: predictCatchUp,
+		details: "{sent_percent} % of {snapshot MiB} sent; caught up in {catch_up s}, " +
+			"at {of_plain %} of plain TCP's {plain_rate MB}/s",
+		holds: func(_ condition, f figures) bool {
+			return f.number("sent_percent") <= 120 && f.number("of_plain") >= 0.7 &&
+				f.number("failed") <= 0
+		}}
+}
+
+// Writes until the leader's log lacks what a stopped follower needs.
+func (c *sites) outgrowLog(leader *site) {
+	const valueBytes = 256 << 10
+	// anchor keeps the log for a follower that has answered recently.
+	time.Sleep(5 * time.Second)
+	for i := 0; i < snapshotData/valueBytes; i++ {
+		check(c.put(leader, fmt.Sprint("data/", i), valueBytes))
+	}
+	if c.System == "etcd" {
+		// etcd keeps 5,000 entries before its last snapshot.
+		forEach(7000, 32, func(int, int) { check(c.put(leader, "key", 1)) })
+	}
+	await("a snapshot", 100*time.Millisecond, startLimit,
+		func() bool { return c.snapshotBytes(leader) > 0 })
+}
+
+// Returns the size of the snapshot that the server would send, or 0.
+func (c *sites) snapshotBytes(s *site) (bytes float64) {
+	if c.System == "etcd" {
+		return float64(s.state().DbSize)
+	}
+	for _, path := range must(filepath.Glob(s.directory + "/snapshots/*.snap")) {
+		bytes = larger(bytes, fileBytes(path))
+	}
+	return bytes
+}
+
+func measureCatchUp(c condition, servers *sites) figures {
+	etcdOptions := []string{"--snapshot-count", "1000"}
+	servers.setLinks(lan, servers.all...)
+	leader := servers.startAll(etcdOptions...)
+	if leader == nil {
+		return noLeader()
+	}
+	receiver := servers.all[choose(leader == servers.all[2], 1, 2)]
+	receiver.kill()
+	servers.outgrowLog(leader)
+	servers.setLinks(c.link, servers.all...)
+	// A sudden change of the links may cause an election, which is not this row's subject.
+	time.Sleep(5 * time.Second)
+	if leader = servers.awaitLeader(); leader == nil {
+		return noLeader()
+	}
+	size, goal := servers.snapshotBytes(leader), leader.state().Header.Revision
+	before, began := servers.bytesTo(receiver), time.Now()
+	servers.start(receiver, etcdOptions...)
+	finish := servers.startWrites(c.rate, c.valueBytes, map[*site]bool{receiver: true})
+	waitForPauses := inBackground(func() {
+		for i := 1; i <= pauseCount; i++ {
+			time.Sleep(time.Until(began.Add(time.Duration(i) * pausePeriod)))
+			receiver.pause(pauseLength)
+		}
+	})
+	// The transfer has begun when more has arrived than handshakes and heartbeats explain.
+	poll(10*time.Millisecond, startLimit,
+		func() bool { return servers.bytesTo(receiver)-before > 32<<10 })
+	f := figures{"snapshot": size, "until_transfer": time.Since(began).Seconds()}
+	if poll(50*time.Millisecond, catchUpLimit(c.link),
+		func() bool { return receiver.state().Header.Revision >= goal }) {
+		f["catch_up"] = time.Since(began).Seconds()
+	}
+	f["sent_percent"] = 100 * (servers.bytesTo(receiver) - before) / size
+	waitForPauses()
+	f.add("", finish())
+	servers.killAll()
+	// The kernel still sends what the killed servers have left in their sockets.
+	poll(0, startLimit, func() bool {
+		before := servers.bytesTo(receiver)
+		time.Sleep(time.Second)
+		return servers.bytesTo(receiver) == before
+	})
+	f["plain_rate"] = size / timePlainTCP(leader.host, receiver.host, int(size))
+	return withShareOfPlainTCP(f)
+}
+
+// Adds the rate of the transfer outside the pauses, as a share of plain TCP's rate.
+func withShareOfPlainTCP(f figures) figures {
+	seconds := f.number("catch_up") - f.number("until_transfer") - pauseCount*pauseLength.Seconds()
+	f.raise("of_plain", f.number("snapshot")/seconds/f.number("plain_rate"))
+	return f
+}
+
+func predictCatchUp(c condition, measured figures, try simulator) figures {
+	const restart = 5 * time.Second
+	options := []string{"--data", fmt.Sprint(snapshotData/mebibyte, "MiB"),
+		"--kill", "n3@0s+" + simulated(restart)}
+	for i := 1; i <= pauseCount; i++ {
+		options = append(options, "--pause",
+			"n3@"+simulated(restart+time.Duration(i)*pausePeriod)+"+"+simulated(pauseLength))
+	}
+	// `try` reports neither plain TCP's rate nor the beginning of the transfer.
+	return withShareOfPlainTCP(try(restart+catchUpLimit(c.link), options...).add("", figures{
+		"snapshot": snapshotData, "plain_rate": measured["plain_rate"],
+		"until_transfer": measured["until_transfer"]}))
+}
+
+func (s *site) pause(length time.Duration) {
+	check(s.process.Process.Signal(syscall.SIGSTOP))
+	time.Sleep(length)
+	check(s.process.Process.Signal(syscall.SIGCONT))
+}
+
+// --- Disks that become slow ---
+
+func slowSyncs(delay time.Duration) scenario {
+	return scenario{
+		measure: func(c condition, servers *sites) figures {
+			return measureSlowSyncs(c, servers, delay)
+		},
+		predict: func(c condition, _ figures, try simulator) figures {
+			slow, end := simulated(faultTime)+" syncs all "+simulated(delay), faultTime+c.duration
+			killed := try(end+time.Minute, "--line", slow, "--kill", "leader@"+simulated(end))
+			return try(end, "--line", slow).add("", figures{"failover": killed["failover"]})
+		},
+		details: "writes resume {failover s} after the kill",
+		holds: func(_ condition, f figures) bool {
+			return f.number("elections") == 0 && f.number("failover") <= 60
+		}}
+}
+
+func measureSlowSyncs(c condition, servers *sites, delay time.Duration) figures {
+	var currentDelay atomic.Int64
+	for _, s := range servers.all {
+		s.delaySyncs(&currentDelay)
+	}
+	if servers.startAll() == nil {
+		return noLeader()
+	}
+	finish := servers.startWrites(c.rate, c.valueBytes, nil)
+	currentDelay.Store(int64(delay))
+	time.Sleep(c.duration)
+	f := finish()
+	_, leader := servers.leadership()
+	if leader == nil {
+		return f.add("", figures{"problem": "no leader is left to kill"})
+	}
+	leader.kill()
+	killed, acknowledged, turn := time.Now(), make(chan bool, 1000), 0
+	defer every(100*time.Millisecond, func() {
+		turn++
+		go func(s *site) {
+			if servers.put(s, "key", c.valueBytes) == nil {
+				acknowledged <- true
+			}
+		}(servers.all[turn%len(servers.all)])
+	})()
+	select {
+	case <-acknowledged:
+		f["failover"] = time.Since(killed).Seconds()
+	case <-time.After(time.Minute):
+	}
+	return f
+}
+
+// --- A leader that is worse than the other servers ---
+
+func starvedLeader() scenario {
+	return unfitLeader(func(_ *sites, leader *site) (stop func()) {
+		return every(100*time.Millisecond, func() { leader.pause(90 * time.Millisecond) })
+	}, "--starve", "leader@"+simulated(faultTime))
+}
+
+func farLeader(roundTrip time.Duration) scenario {
+	return unfitLeader(func(servers *sites, leader *site) (stop func()) {
+		servers.setLinks(link{roundTrip: roundTrip}, leader)
+		return func() {}
+	}, "--line", simulated(faultTime)+" link leader to others rtt "+simulated(roundTrip))
+}
+
+// The leader has a minute to yield. The condition's duration follows that minute.
+func unfitLeader(impair func(*sites, *site) (stop func()), tryOptions ...string) scenario {
+	measure := func(c condition, servers *sites) figures {
+		first := servers.startAll()
+		if first == nil {
+			return noLeader()
+		}
+		finish := servers.startWrites(c.rate, c.valueBytes, nil)
+		defer impair(servers, first)()
+		time.Sleep(time.Minute)
+		term, leader := servers.leadership()
+		time.Sleep(c.duration)
+		lastTerm, _ := servers.leadership()
+		return finish().add("", figures{"later": lastTerm - term,
+			"leader": choose(leader == nil, "no", choose(leader == first, "the same", "another"))})
+	}
+	predict := func(c condition, _ figures, try simulator) figures {
+		early := try(faultTime+time.Minute, tryOptions...).number("elections")
+		f := try(faultTime+time.Minute+c.duration, tryOptions...)
+		// `try` does not name the winner of an election.
+		return f.add("", figures{"later": f.number("elections") - early,
+			"leader": choose(early > 0, "another", "the same")})
+	}
+	return scenario{measure: measure, predict: predict,
+		details: "{leader} server leads after a minute; {later} elections follow",
+		holds: func(_ condition, f figures) bool {
+			return f["leader"] == "another" && f.number("later") == 0
+		}}
+}
