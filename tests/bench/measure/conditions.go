@@ -36,8 +36,10 @@ Mbit/s and its round trip in milliseconds.
   snapshot-20-40,              a follower needs 64 MiB, and   at most 120 % of the snapshot's bytes,
     snapshot-100-300           pauses twice for a second      at 70 % of plain TCP's rate; no write
                                                               fails at the other servers
-  syncs-250ms, syncs-1s        all syncs become this slow;    no election before the kill; writes
-                               later the leader is killed     resume within a minute
+  syncs-250ms-busy,            all syncs become this slow;    no election before the kill; writes
+    syncs-250ms-sparse,        later the leader is killed.    resume within a minute
+    syncs-1s-busy,             Sparse: one write in the time
+    syncs-1s-sparse            of two syncs
   leader-starved               runs 10 ms of each 100 ms      another server leads within a minute,
   leader-far                   is 200 ms from the others      and stays
 
@@ -47,11 +49,14 @@ uses CUBIC. That needs root or "unshare --map-root-user", /dev/net/tun, and Linu
 Clients reach each server directly. They write to each server in turn, do not wait for earlier
 answers, repeat nothing, and give up after 5 s. They use anchor's HTTP API and etcd's JSON gateway.
 A refused write (anchor's 503) was certainly not applied; any other failure has an unknown outcome.
-Elections are new terms. In the rows "snapshot", etcd runs with --snapshot-count 1000.
+Elections are new terms. Plain TCP is a new connection on the same link; a write at a follower needs
+its time twice. In the rows "snapshot", anchor is told to save one, and etcd has --snapshot-count
+1000. A snapshot's rate counts from its first bytes until it is applied, without the pauses.
 
-The prediction is the median of five seeds, for the measured time of this machine's syncs. It
-agrees if it holds or misses the demand as anchor does. For small values without loss, the median
-latencies must also be within a factor of two.`
+The prediction is the median of five seeds, for the round trip and the time of a sync that were
+measured before the row. It agrees if it holds or misses the demand as anchor does. For small values
+without loss, the median latencies must also be within a factor of two. That needs an idle machine,
+because the simulation counts no processor time.`
 
 var conditionsTable = []line{
 	{"row", "{row}"},
@@ -68,53 +73,61 @@ var conditionsTable = []line{
 
 // A condition is a row of the table.
 type condition struct {
-	name       string
-	link       link
-	valueBytes int
+	name string
+	link link
+	writeLoad
+	duration time.Duration
+	scenario scenario
+}
+
+type writeLoad struct {
 	rate       float64 // writes a second
-	duration   time.Duration
-	scenario   scenario
+	valueBytes int
 }
 
 const smallValue = 100
 
 var lan = link{roundTrip: 400 * time.Microsecond}
 
-func (s setup) queue() time.Duration { return time.Duration(s.number("queue-ms")) * time.Millisecond }
+func (s setup) queue() time.Duration {
+	return time.Duration(s.number("queue-ms")) * time.Millisecond
+}
 
 // Returns all rows, for the options of this run.
 func allConditions(s setup) (all []condition) {
-	// `share` is the part of the link's rate that large values take, or 0 for small values.
-	add := func(name string, l link, share float64, seconds int, what scenario) {
-		l.queue = s.queue()
-		c := condition{name: name, link: l, valueBytes: smallValue, rate: 20, scenario: what,
-			duration: time.Duration(seconds*s.number("percent")) * time.Second / 100}
-		if l.megabits > 0 {
-			c.name = fmt.Sprintf("%s-%d-%d", name, l.megabits, l.roundTrip.Milliseconds())
+	add := func(name string, l link, w writeLoad, seconds int, what scenario) {
+		if l.queue = s.queue(); l.megabits > 0 {
+			name = fmt.Sprintf("%s-%d-%d", name, l.megabits, l.roundTrip.Milliseconds())
 		}
-		if share > 0 {
-			c.valueBytes, c.rate = mebibyte, share*l.bytesPerSecond()/mebibyte
-		}
-		all = append(all, c)
+		duration := time.Duration(seconds*s.number("percent")) * time.Second / 100
+		all = append(all, condition{name, l, w, duration, what})
 	}
 	wan := func(megabits int, milliseconds time.Duration) link {
 		return link{megabits: megabits, roundTrip: milliseconds * time.Millisecond}
 	}
-	add("lan", lan, 0, 30, steady(isUndisturbed))
-	for _, l := range []link{wan(10, 1), wan(10, 300), wan(20, 40), wan(100, 150), wan(100, 300)} {
-		add("small", l, 0, 30, steady(isUndisturbed))
-		add("large", l, 0.25, 60, steady(isUndisturbed))
+	small := writeLoad{20, smallValue}
+	large := func(l link, share float64) writeLoad {
+		return writeLoad{share * l.bytesPerSecond() / mebibyte, mebibyte}
 	}
-	add("overload", wan(10, 40), 3, 60, steady(refusesWithoutElection))
-	lossy := wan(100, 150)
+	add("lan", lan, small, 30, steady(isUndisturbed))
+	for _, l := range []link{wan(10, 1), wan(10, 300), wan(20, 40), wan(100, 150), wan(100, 300)} {
+		add("small", l, small, 30, steady(isUndisturbed))
+		add("large", l, large(l, 0.25), 60, steady(isUndisturbed))
+	}
+	thin, lossy := wan(10, 40), wan(100, 150)
 	lossy.lossPercent = 1
-	add("loss", lossy, 0, 600, steady(electsRarely))
-	add("snapshot", wan(20, 40), 0, 0, catchUp())
-	add("snapshot", wan(100, 300), 0, 0, catchUp())
-	add("syncs-250ms", lan, 0, 30, slowSyncs(250*time.Millisecond))
-	add("syncs-1s", lan, 0, 30, slowSyncs(time.Second))
-	add("leader-starved", lan, 0, 60, starvedLeader())
-	add("leader-far", lan, 0, 60, farLeader(200*time.Millisecond))
+	add("overload", thin, large(thin, 3), 60, steady(refusesWithoutElection))
+	add("loss", lossy, small, 600, steady(electsRarely))
+	add("snapshot", wan(20, 40), small, 0, catchUp())
+	add("snapshot", wan(100, 300), small, 0, catchUp())
+	for _, delay := range []time.Duration{250 * time.Millisecond, time.Second} {
+		add(fmt.Sprint("syncs-", delay, "-busy"), lan, small, 30, slowSyncs(delay))
+		// Between sparse writes, an idle follower may look faster than its leader.
+		sparse := writeLoad{0.5 / delay.Seconds(), smallValue}
+		add(fmt.Sprint("syncs-", delay, "-sparse"), lan, sparse, 60, slowSyncs(delay))
+	}
+	add("leader-starved", lan, small, 60, starvedLeader())
+	add("leader-far", lan, small, 60, farLeader(200*time.Millisecond))
 	return all
 }
 
@@ -182,11 +195,12 @@ func compareConditions(r *run) {
 
 func measureCondition(part *cluster) {
 	c := selectedConditions(part.setup)[0]
-	syncSeconds := timeSync(part.path("sync"))
 	servers := newSites(part.setup, c.link)
+	report(c.name,
+		figures{"sync": timeSync(part.path("sync")), "round_trip": servers.timePlainTCP(1)})
 	f := c.scenario.measure(c, servers)
 	servers.killAll()
-	report(c.name, f.add("", figures{"sync": syncSeconds}))
+	report(c.name, f)
 }
 
 // Adds "demand" and "details" to the figures. The figure "problem" says why others are missing.

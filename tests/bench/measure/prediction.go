@@ -26,10 +26,8 @@ func simulated(d time.Duration) string {
 // Returns the figures of the prediction, with the names of the measured ones.
 func predict(s setup, c condition, measured figures) figures {
 	common := []string{filepath.Join(s.Programs, "anchor-sim"), "try", "--seeds", "5", "-o", "json",
-		"--rtt", simulated(c.link.roundTrip), "--rate", fmt.Sprint(math.Round(1000*c.rate) / 1000)}
-	if seconds := measured.number("sync"); seconds > 0 {
-		common = append(common, "--disk", simulated(time.Duration(seconds*float64(time.Second))))
-	}
+		"--rtt", measured.fill("{round_trip/ms}ms"), "--disk", measured.fill("{sync/ms}ms"),
+		"--rate", fmt.Sprint(math.Round(1000*c.rate) / 1000)}
 	if c.link.megabits > 0 {
 		common = append(common, "--bandwidth", fmt.Sprint(c.link.megabits, "Mbit"),
 			"--queue", simulated(c.link.queue))

@@ -5,7 +5,6 @@ package main
 import (
 	"fmt"
 	"math"
-	"path/filepath"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -50,7 +49,7 @@ func steady(demand func(condition, figures) bool) scenario {
 
 func measureSteady(c condition, servers *sites) figures {
 	const requestSeconds = 4 // after which anchor gives up a request
-	plain := timePlainTCP(servers.all[0].host, servers.all[1].host, c.valueBytes)
+	plain := servers.timePlainTCP(c.valueBytes)
 	leader := servers.startAll()
 	if leader == nil {
 		return noLeader()
@@ -62,7 +61,7 @@ func measureSteady(c condition, servers *sites) figures {
 			excused[s] = true
 		}
 	}
-	finish := servers.startWrites(c.rate, c.valueBytes, excused)
+	finish := servers.startWrites(c.writeLoad, excused)
 	time.Sleep(c.duration)
 	return finish().add("", figures{"plain": plain})
 }
@@ -70,7 +69,7 @@ func measureSteady(c condition, servers *sites) figures {
 // --- A follower that needs a snapshot ---
 
 const (
-	snapshotData = 64 * mebibyte // anchor's first snapshot is due after this much log
+	snapshotData = 64 * mebibyte
 	pauseCount   = 2
 	pauseLength  = time.Second
 	pausePeriod  = 3 * time.Second
@@ -91,8 +90,8 @@ func catchUp() scenario {
 		}}
 }
 
-// Writes until the leader's log lacks what a stopped follower needs.
-func (c *sites) outgrowLog(leader *site) {
+// Writes the data, and makes the running servers cut their logs. Returns a snapshot's bytes.
+func (c *sites) outgrowLog(leader *site) (bytes float64) {
 	const valueBytes = 256 << 10
 	// anchor keeps the log for a follower that has answered recently.
 	time.Sleep(5 * time.Second)
@@ -100,20 +99,18 @@ func (c *sites) outgrowLog(leader *site) {
 		check(c.put(leader, fmt.Sprint("data/", i), valueBytes))
 	}
 	if c.System == "etcd" {
-		// etcd keeps 5,000 entries before its last snapshot.
+		// etcd keeps 5,000 entries before its last snapshot, and sends its whole database.
 		forEach(7000, 32, func(int, int) { check(c.put(leader, "key", 1)) })
+		return float64(leader.state().DbSize)
 	}
-	await("a snapshot", 100*time.Millisecond, startLimit,
-		func() bool { return c.snapshotBytes(leader) > 0 })
-}
-
-// Returns the size of the snapshot that the server would send, or 0.
-func (c *sites) snapshotBytes(s *site) (bytes float64) {
-	if c.System == "etcd" {
-		return float64(s.state().DbSize)
-	}
-	for _, path := range must(filepath.Glob(s.directory + "/snapshots/*.snap")) {
-		bytes = larger(bytes, fileBytes(path))
+	for _, s := range c.all {
+		if s.process != nil {
+			await("a snapshot", 100*time.Millisecond, startLimit, func() bool {
+				answer, err := s.request(startLimit, "POST", "/snapshot", "")
+				bytes = field(answer, "bytes")
+				return err == nil
+			})
+		}
 	}
 	return bytes
 }
@@ -127,17 +124,17 @@ func measureCatchUp(c condition, servers *sites) figures {
 	}
 	receiver := servers.all[choose(leader == servers.all[2], 1, 2)]
 	receiver.kill()
-	servers.outgrowLog(leader)
+	size := servers.outgrowLog(leader)
 	servers.setLinks(c.link, servers.all...)
 	// A sudden change of the links may cause an election, which is not this row's subject.
 	time.Sleep(5 * time.Second)
 	if leader = servers.awaitLeader(); leader == nil {
 		return noLeader()
 	}
-	size, goal := servers.snapshotBytes(leader), leader.state().Header.Revision
+	goal := leader.state().Header.Revision
 	before, began := servers.bytesTo(receiver), time.Now()
 	servers.start(receiver, etcdOptions...)
-	finish := servers.startWrites(c.rate, c.valueBytes, map[*site]bool{receiver: true})
+	finish := servers.startWrites(c.writeLoad, map[*site]bool{receiver: true})
 	waitForPauses := inBackground(func() {
 		for i := 1; i <= pauseCount; i++ {
 			time.Sleep(time.Until(began.Add(time.Duration(i) * pausePeriod)))
@@ -205,7 +202,7 @@ func slowSyncs(delay time.Duration) scenario {
 			killed := try(end+time.Minute, "--line", slow, "--kill", "leader@"+simulated(end))
 			return try(end, "--line", slow).add("", figures{"failover": killed["failover"]})
 		},
-		details: "writes resume {failover s} after the kill",
+		details: "failover after the kill: {failover s}",
 		holds: func(_ condition, f figures) bool {
 			return f.number("elections") == 0 && f.number("failover") <= 60
 		}}
@@ -219,7 +216,7 @@ func measureSlowSyncs(c condition, servers *sites, delay time.Duration) figures 
 	if servers.startAll() == nil {
 		return noLeader()
 	}
-	finish := servers.startWrites(c.rate, c.valueBytes, nil)
+	finish := servers.startWrites(c.writeLoad, nil)
 	currentDelay.Store(int64(delay))
 	time.Sleep(c.duration)
 	f := finish()
@@ -241,6 +238,7 @@ func measureSlowSyncs(c condition, servers *sites, delay time.Duration) figures 
 	case <-acknowledged:
 		f["failover"] = time.Since(killed).Seconds()
 	case <-time.After(time.Minute):
+		f["problem"] = "no write within a minute after the kill"
 	}
 	return f
 }
@@ -267,7 +265,7 @@ func unfitLeader(impair func(*sites, *site) (stop func()), tryOptions ...string)
 		if first == nil {
 			return noLeader()
 		}
-		finish := servers.startWrites(c.rate, c.valueBytes, nil)
+		finish := servers.startWrites(c.writeLoad, nil)
 		defer impair(servers, first)()
 		time.Sleep(time.Minute)
 		term, leader := servers.leadership()

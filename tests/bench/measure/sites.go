@@ -102,6 +102,15 @@ func (c *sites) setLinks(l link, of ...*site) {
 	}
 }
 
+// Returns the median seconds that timePlainTCP measures between two of the hosts.
+func (c *sites) timePlainTCP(bytes int) float64 {
+	var seconds []float64
+	for len(seconds) < 3 {
+		seconds = append(seconds, timePlainTCP(c.all[0].host, c.all[1].host, bytes))
+	}
+	return quantiles(seconds).number("p50")
+}
+
 // Returns the bytes that the links have delivered to the site.
 func (c *sites) bytesTo(s *site) (bytes float64) {
 	for _, other := range c.all {
@@ -183,10 +192,9 @@ func (c *sites) isRefusal(err error) bool {
 	return errors.Is(err, httpStatus(429)) || strings.Contains(err.Error(), "no leader")
 }
 
-// Begins `rate` writes a second, at each server in turn, however slow the answers are. The result
-// stops that, waits for the answers, and returns the figures. "failed" leaves out the writes at the
-// excused servers.
-func (c *sites) startWrites(rate float64, bytes int, excused map[*site]bool) func() figures {
+// Begins writes at each server in turn, however slow the answers are. The result stops that, waits
+// for the answers, and returns the figures. "failed" leaves out the writes at the excused servers.
+func (c *sites) startWrites(w writeLoad, excused map[*site]bool) func() figures {
 	var mutex sync.Mutex
 	var running sync.WaitGroup
 	var seconds []float64
@@ -194,7 +202,7 @@ func (c *sites) startWrites(rate float64, bytes int, excused map[*site]bool) fun
 	write := func(s *site) {
 		defer running.Done()
 		began := time.Now()
-		err := c.put(s, "key", bytes)
+		err := c.put(s, "key", w.valueBytes)
 		mutex.Lock()
 		defer mutex.Unlock()
 		if err == nil {
@@ -206,7 +214,7 @@ func (c *sites) startWrites(rate float64, bytes int, excused map[*site]bool) fun
 		}
 	}
 	firstTerm, _ := c.leadership()
-	stop := every(time.Duration(float64(time.Second)/rate), func() {
+	stop := every(time.Duration(float64(time.Second)/w.rate), func() {
 		running.Add(1)
 		go write(c.all[turn%len(c.all)])
 		turn++
