@@ -49,8 +49,11 @@ uses CUBIC. That needs root or "unshare --map-root-user", /dev/net/tun, and Linu
 Clients reach each server directly. They write to each server in turn, do not wait for earlier
 answers, repeat nothing, and give up after 5 s. They use anchor's HTTP API and etcd's JSON gateway.
 A refused write (anchor's 503) was certainly not applied; any other failure has an unknown outcome.
-Elections are new terms. Plain TCP is a new connection on the same link; a write at a follower needs
-its time twice. In the rows "snapshot", anchor is told to save one, and etcd has --snapshot-count
+Elections are new terms.
+
+Plain TCP is a new connection on the same link. A write at a follower needs its time twice. If that
+exceeds 4 s, the write may fail while TCP is in slow start: in the first 4 s, or if writes are over
+a second apart. In the rows "snapshot", anchor is told to save one, and etcd has --snapshot-count
 1000. A snapshot's rate counts from its first bytes until it is applied, without the pauses.
 
 The prediction is the median of five seeds, for the round trip and the time of a sync that were

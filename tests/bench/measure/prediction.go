@@ -44,8 +44,9 @@ func predict(s setup, c condition, measured figures) figures {
 		failure = choose(failure == nil, err, failure)
 		// `try` does not tell at which server a write has failed, so this is a lower bound.
 		failed := f.number("refused") + f.number("unknown")
-		excusable := math.Ceil((f.number("writes") + failed) * measured.number("excused") / 3)
-		f["failed"] = failed - larger(excusable, 0)
+		f["failed"] = failed - larger(math.Ceil(f.number("writes")*measured.number("excused")), 0)
+		// Its writes include the failed ones.
+		f["writes"] = f.number("writes") - failed
 		return f
 	})
 	if failure != nil {

@@ -43,7 +43,7 @@ func electsRarely(c condition, f figures) bool {
 
 func steady(demand func(condition, figures) bool) scenario {
 	return scenario{measure: measureSteady, holds: demand,
-		details: "plain TCP carries a value in {plain ms}",
+		details: "plain TCP carries a value in {plain ms}; {excused %} of the writes may fail",
 		predict: func(c condition, _ figures, try simulator) figures { return try(c.duration) }}
 }
 
@@ -54,14 +54,13 @@ func measureSteady(c condition, servers *sites) figures {
 	if leader == nil {
 		return noLeader()
 	}
-	// A value that is written at a follower crosses two links, one after the other.
-	excused := map[*site]bool{}
-	for _, s := range servers.all {
-		if plain*choose(s == leader, 1.0, 2.0) > requestSeconds {
-			excused[s] = true
-		}
-	}
-	finish := servers.startWrites(c.writeLoad, excused)
+	began := time.Now()
+	finish := servers.startWrites(c.writeLoad, func(s *site) bool {
+		// A connection is as slow as a new one at first, and after each second without data.
+		slowStart := time.Since(began).Seconds() < requestSeconds || c.rate < 1
+		// A value that is written at a follower crosses two links, one after the other.
+		return slowStart && plain*choose(s == leader, 1.0, 2.0) > requestSeconds
+	})
 	time.Sleep(c.duration)
 	return finish().add("", figures{"plain": plain})
 }
@@ -134,7 +133,7 @@ func measureCatchUp(c condition, servers *sites) figures {
 	goal := leader.state().Header.Revision
 	before, began := servers.bytesTo(receiver), time.Now()
 	servers.start(receiver, etcdOptions...)
-	finish := servers.startWrites(c.writeLoad, map[*site]bool{receiver: true})
+	finish := servers.startWrites(c.writeLoad, func(s *site) bool { return s == receiver })
 	waitForPauses := inBackground(func() {
 		for i := 1; i <= pauseCount; i++ {
 			time.Sleep(time.Until(began.Add(time.Duration(i) * pausePeriod)))
@@ -171,7 +170,7 @@ func withShareOfPlainTCP(f figures) figures {
 }
 
 func predictCatchUp(c condition, measured figures, try simulator) figures {
-	const restart = 5 * time.Second
+	const restart = 15 * time.Second // the data is written by then
 	options := []string{"--data", fmt.Sprint(snapshotData/mebibyte, "MiB"),
 		"--kill", "n3@0s+" + simulated(restart)}
 	for i := 1; i <= pauseCount; i++ {

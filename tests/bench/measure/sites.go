@@ -193,13 +193,14 @@ func (c *sites) isRefusal(err error) bool {
 }
 
 // Begins writes at each server in turn, however slow the answers are. The result stops that, waits
-// for the answers, and returns the figures. "failed" leaves out the writes at the excused servers.
-func (c *sites) startWrites(w writeLoad, excused map[*site]bool) func() figures {
+// for the answers, and returns the figures. "failed" leaves out the writes that were excused when
+// they began, and "excused" is their share of all writes. `excused` may be nil.
+func (c *sites) startWrites(w writeLoad, excused func(*site) bool) func() figures {
 	var mutex sync.Mutex
 	var running sync.WaitGroup
 	var seconds []float64
-	turn, refused, unknown, failed := 0, 0, 0, 0
-	write := func(s *site) {
+	turn, excuses, refused, unknown, failed := 0, 0, 0, 0, 0
+	write := func(s *site, mayFail bool) {
 		defer running.Done()
 		began := time.Now()
 		err := c.put(s, "key", w.valueBytes)
@@ -207,7 +208,7 @@ func (c *sites) startWrites(w writeLoad, excused map[*site]bool) func() figures 
 		defer mutex.Unlock()
 		if err == nil {
 			seconds = append(seconds, time.Since(began).Seconds())
-		} else if failed += choose(excused[s], 0, 1); c.isRefusal(err) {
+		} else if failed += choose(mayFail, 0, 1); c.isRefusal(err) {
 			refused++
 		} else {
 			unknown++
@@ -215,16 +216,18 @@ func (c *sites) startWrites(w writeLoad, excused map[*site]bool) func() figures 
 	}
 	firstTerm, _ := c.leadership()
 	stop := every(time.Duration(float64(time.Second)/w.rate), func() {
+		s := c.all[turn%len(c.all)]
+		mayFail := excused != nil && excused(s)
+		turn, excuses = turn+1, excuses+choose(mayFail, 1, 0)
 		running.Add(1)
-		go write(c.all[turn%len(c.all)])
-		turn++
+		go write(s, mayFail)
 	})
 	return func() figures {
 		stop()
 		running.Wait()
 		term, _ := c.leadership()
 		return figures{"elections": term - firstTerm, "writes": len(seconds), "refused": refused,
-			"unknown": unknown, "failed": failed, "excused": len(excused)}.
+			"unknown": unknown, "failed": failed, "excused": float64(excuses) / float64(turn)}.
 			add("", quantiles(seconds))
 	}
 }
