@@ -41,7 +41,7 @@ Mbit/s and its round trip in milliseconds.
     syncs-1s-busy,             Sparse: one write in the time
     syncs-1s-sparse            of two syncs
   leader-starved               runs 10 ms of each 100 ms      another server leads within a minute,
-  leader-far                   is 200 ms from the others      and stays
+  leader-far                   is 200 ms from the others      and stays; the median is of that time
 
 Each server has a network namespace with a tun device. This program relays the packets, and TCP
 uses CUBIC. That needs root or "unshare --map-root-user", /dev/net/tun, and Linux 5.19.

@@ -257,7 +257,8 @@ func farLeader(roundTrip time.Duration) scenario {
 	}, "--line", simulated(faultTime)+" link leader to others rtt "+simulated(roundTrip))
 }
 
-// The leader has a minute to yield. The condition's duration follows that minute.
+// The leader has a minute to yield. The condition's duration follows that minute, and gives the
+// median latency.
 func unfitLeader(impair func(*sites, *site) (stop func()), tryOptions ...string) scenario {
 	measure := func(c condition, servers *sites) figures {
 		first := servers.startAll()
@@ -267,15 +268,22 @@ func unfitLeader(impair func(*sites, *site) (stop func()), tryOptions ...string)
 		finish := servers.startWrites(c.writeLoad, nil)
 		defer impair(servers, first)()
 		time.Sleep(time.Minute)
-		term, leader := servers.leadership()
+		f := finish()
+		_, leader := servers.leadership()
+		f["leader"] = choose(leader == nil, "no", choose(leader == first, "the same", "another"))
+		finish = servers.startWrites(c.writeLoad, nil)
 		time.Sleep(c.duration)
-		lastTerm, _ := servers.leadership()
-		return finish().add("", figures{"later": lastTerm - term,
-			"leader": choose(leader == nil, "no", choose(leader == first, "the same", "another"))})
+		later := finish()
+		for _, name := range []string{"elections", "writes", "refused", "unknown"} {
+			f[name] = f.number(name) + later.number(name)
+		}
+		return f.add("", figures{"later": later["elections"], "p50": later["p50"]})
 	}
 	predict := func(c condition, _ figures, try simulator) figures {
 		early := try(faultTime+time.Minute, tryOptions...).number("elections")
 		f := try(faultTime+time.Minute+c.duration, tryOptions...)
+		// `try` has only the median of a whole run. In a long run, the first minute hardly counts.
+		f["p50"] = try(6*time.Minute, tryOptions...)["p50"]
 		// `try` does not name the winner of an election.
 		return f.add("", figures{"later": f.number("elections") - early,
 			"leader": choose(early > 0, "another", "the same")})
