@@ -16,6 +16,26 @@ std::string describe(const Hole& hole) {
   return "entries " + std::to_string(hole.first.value()) + " to " + last;
 }
 
+// Lets other members have the entries that were fetched for an incomplete commit, in place of those
+// fetched before. The member that gave them may lose its own copy before this one has stored them.
+void offer_fetched(Holdings& holdings, const std::vector<raft::Entry>& entries) {
+  std::vector<Run>& runs = holdings.runs;
+  if (!holdings.in_memory.empty()) {
+    const raft::Index stored = holdings.in_memory.front().index.previous();
+    std::erase_if(runs, [&](const Run& run) { return run.first > stored; });
+    if (!runs.empty()) runs.back().last = stored;
+    holdings.in_memory.clear();
+  }
+  const raft::Index stored = runs.empty() ? holdings.base.index : runs.back().last;
+  if (entries.empty() || entries.front().index != stored.next()) return;
+  holdings.in_memory = entries;
+  for (const raft::Entry& entry : entries) {
+    if (runs.empty() || runs.back().term != entry.term)
+      runs.push_back({entry.index, entry.index, entry.term});
+    runs.back().last = entry.index;
+  }
+}
+
 }  // namespace
 
 Repair::Repair(Damage damage, storage::SnapshotFiles& snapshots, Duration grace)
@@ -85,7 +105,11 @@ void Repair::answered(Instant now, const Result<Answer>& answer) {
     }
   }
   round_.addresses.erase(round_.addresses.begin());
-  if (doubt_) doubt_->end_visit();
+  if (doubt_) {
+    doubt_->end_visit();
+    // After a snapshot was fetched, the entries may belong to another log than the stored ones.
+    if (mends_.discarded == raft::Index()) offer_fetched(damage_.holdings, doubt_->entries());
+  }
   conclude();
   if (outcome_) return;
   if (round_.of_leader && !damage_.end_unknown.empty()) return give_up_log(damage_.end_unknown);
