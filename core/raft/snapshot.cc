@@ -192,11 +192,14 @@ void release_log(State& state, Progress& progress) {
 
 // Tells the leader how far this server's log is committed and durable.
 void acknowledge_committed(State& state, const Peer& leader) {
+  std::optional<bool> end_unknown;
+  if (state.start.log_end_unknown) end_unknown = state.hard_state.log_end_unknown;
   state.send(leader,
              AppendAccepted{.match_index = std::min(state.commit_index, state.log.durable_index()),
                             .round = {},
                             .short_of_disk = state.shortage.of_disk(),
-                            .short_of_memory = state.shortage.of_memory()});
+                            .short_of_memory = state.shortage.of_memory(),
+                            .log_end_unknown = end_unknown});
 }
 
 // Returns whether this server needs a snapshot at `position`.
