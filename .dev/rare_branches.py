@@ -21,13 +21,13 @@ class Outcome(NamedTuple):
 
 
 def count_outcomes(file: dict[str, Any], root: Path) -> Counter[Outcome]:
-    """Adds up the instances of templates. Leaves out assertions, which must never fail."""
+    """Adds up the instances of templates. Leaves out assertions and defaulted comparisons."""
     path = Path(file["filename"]).resolve()
     lines = path.read_text().splitlines()
     counts: Counter[Outcome] = Counter()
     for line, column, last_line, last_column, if_true, if_false, *_ in file["branches"]:
         text = lines[line - 1]
-        if "ANCHOR_ASSERT" in text:
+        if "ANCHOR_ASSERT" in text or "= default" in text:
             continue
         first, end = column - 1, last_column - 1 if last_line == line else None
         for value, count in ((True, if_true), (False, if_false)):

@@ -28,7 +28,8 @@ report_branches() {
   LLVM_PROFILE_FILE=$counts.%craw build-branches/anchor-sim swarm --jobs 1 "$@" >&2
   llvm-profdata-19 merge $counts.raw -o $counts.merged
   llvm-cov-19 export --skip-functions --skip-expansions --instr-profile $counts.merged \
-    build-branches/anchor-sim core/{raft,repair,storage} | /usr/bin/python3 .dev/rare_branches.py
+    --compilation-dir "$PWD" build-branches/anchor-sim core/{raft,repair,storage} |
+    /usr/bin/python3 .dev/rare_branches.py
 }
 
 cmd_sim() {

@@ -276,6 +276,8 @@ void Operator::transfer() {
   raft::TransferLeadership request;
   if (draw(2) == 0) request.target = members->members[draw(members->members.size())].id;
   ask(request);
+  // Otherwise two transfers would hardly ever overlap.
+  if (mix_.brief && draw(4) == 0) transfer();
 }
 
 }  // namespace anchor::sim

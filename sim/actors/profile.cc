@@ -210,22 +210,25 @@ Mix with_sound_clocks(Mix mix) {
   return mix;
 }
 
+void add_wrong_states(Mix& mix, Duration every) {
+  mix.raft.trailing_bytes = mix.raft.log_bytes = 1 << 30;
+  mix.background.damaged_record_ppm = 0;
+  mix.old_versions_until = {};
+  mix.damaged_states = true;
+  mix.faults.damages = {.every = every, .longest = {}};
+}
+
 // Damages one state at a time, so that a majority is always right. Logs are kept whole: a server
 // that lacks entries might be sent a snapshot of a state whose damage has not been detected yet.
 Mix draw_damage(Choices& choices) {
   Mix mix = draw_cluster(choices);
   mix.nodes = one_of({3, 3, 5}, choices);
   add_snapshots(mix, choices);
-  mix.raft.trailing_bytes = 1 << 30;
-  mix.raft.log_bytes = 1 << 30;
-  mix.background.damaged_record_ppm = 0;
-  mix.old_versions_until = {};
   mix.digest_interval = one_of({300ms, 1000ms}, choices);
   if (coin(choices)) add_network_faults(mix, choices);
   if (coin(choices)) add_node_faults(mix, choices);
   if (coin(choices)) add_disk_faults(mix, choices);
-  mix.damaged_states = true;
-  mix.faults.damages = {.every = one_of({1000ms, 4000ms}, choices), .longest = {}};
+  add_wrong_states(mix, one_of({1000ms, 4000ms}, choices));
   return with_sound_clocks(mix);
 }
 
@@ -322,6 +325,13 @@ Mix draw_brief(Choices& choices) {
   if (coin(choices)) faults.intercepts = {.every = 100ms, .longest = {}};
   if (coin(choices) && coin(choices)) faults.disk_shortages = {.every = 2s, .longest = 500ms};
   if (coin(choices) && coin(choices)) faults.slow_links = {.every = 1s, .longest = 1s};
+  if (choices.below(8, Stream::kAim) == 0) {
+    mix.nodes = std::max<std::size_t>(mix.nodes, 3);
+    mix.digest_interval = 200ms;
+    add_wrong_states(mix, 1s);
+    return mix;
+  }
+  if (choices.below(8, Stream::kAim) == 0) faults.copies = {.every = 500ms, .longest = 1s};
   if (coin(choices)) return mix;
   faults.rots = {.every = one_of({200ms, 1000ms}, choices), .longest = 20ms};
   if (coin(choices)) faults.torn_commits = {.every = 1s, .longest = 100ms};
