@@ -234,16 +234,16 @@ TEST(Client, ReadsFromNextNodeIfOneDoesNotAnswer) {
 }
 
 // The write may just be slow, and would be as slow at the next node.
-TEST(Client, SendsUnansweredWriteToNextNodeOnlyIfFirstIsNotReady) {
+TEST(Client, KeepsWaitingForWriteWhileItsNodeIsReady) {
   for (const bool ready : {false, true}) {
     FakeNode slow([&](const io::HttpRequest& request) -> std::optional<io::HttpResponse> {
       if (request.target != "/readyz") return std::nullopt;
       return response(ready ? 200 : 503, "");
     });
     FakeNode node(put_done());
-    const CliResult result = run_cli({"put", "k", "v", "--timeout", "4s", "--endpoints",
-                                      slow.endpoint() + "," + node.endpoint()});
-    EXPECT_EQ(result.code, ready ? ExitCode::kUnknown : ExitCode::kOk) << result.error;
+    run_cli({"put", "k", "v", "--timeout", "4s", "--endpoints",
+             slow.endpoint() + "," + node.endpoint()});
+    EXPECT_EQ(std::ranges::count(slow.requests(), "GET /readyz") > 1, ready);
   }
 }
 

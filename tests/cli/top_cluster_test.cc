@@ -103,11 +103,11 @@ TEST(Diagnosis, TellsLongLinkFromStarvedProcess) {
   cluster[0].more = {{"timing", {{"configured_timeout_ms", 300}}},
                      {"peers", {{{"id", "n2"}, {"round_trip_us", 150'000}}}}};
   EXPECT_EQ(findings(cluster.model(2)),
-            Texts{"the links from n1 are long or busy: a round trip takes 150ms to n2"});
+            Texts{"the links from n1 are long or busy: a round trip takes 150 ms to n2"});
   EXPECT_EQ(diagnose(cluster.model(2).cluster).health, Health::kHealthy);
   cluster[1].more["timing"] = {{"starved", true}, {"loop_lag_us", 45'000}};
   EXPECT_EQ(findings(cluster.model(2)),
-            Texts{"n2 is short of processor time: its timers are 45ms late"});
+            Texts{"n2 is short of processor time: its timers are 45 ms late"});
 }
 
 TEST(Diagnosis, ReportsFrequentElections) {

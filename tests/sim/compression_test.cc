@@ -53,7 +53,7 @@ TEST(SimulatedCompressor, CompressesRunsButNoShortValues) {
 
 TEST(SimulatedCompression, ProfileReachesEachCase) {
   CompressionCounts counts;
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 60 && std::ranges::min(counts.of) == 0; ++seed) {
     const auto result =
         simulate({.seed = seed, .time = 5s, .profile = find_profile("compression")});
     EXPECT_FALSE(result.violation) << seed << " " << result.violation->invariant;

@@ -21,10 +21,9 @@ Trial tried(const std::string& lines, Duration time, const Prober::Load& load = 
 
 TEST(TcpFlow, FastLinkNeedsRoundTripsToOpenItsWindow) {
   const TcpFlow::Path path{{1'000'000'000}, 100ms};
-  TcpFlow flow;
-  EXPECT_EQ(std::chrono::floor<std::chrono::duration<int, std::deci>>(
-                flow.send(path, Instant(), kMiB) - Instant()),
-            600ms);
+  const Duration time = TcpFlow().send(path, Instant(), kMiB) - Instant();
+  EXPECT_GE(time, 600ms);
+  EXPECT_LT(time, 700ms);
 }
 
 TEST(TcpFlow, NearLinkIsLimitedByItsBandwidth) {
@@ -54,7 +53,7 @@ TEST(Conditions, LostPacketsRarelyCauseElections) {
 
 TEST(Conditions, SnapshotIsSentOnceDespitePause) {
   const Trial trial = tried(
-      "bandwidth 20Mbit\nsnapshot-bytes 1MiB\ntail-bytes 0\n0s crash n3 for 10s\n"
+      "bandwidth 20Mbit\nsnapshot-bytes 1000000\ntrailing-bytes 0\n0s crash n3 for 10s\n"
       "11s pause n3 for 1s",
       20s, {.interval = 500ms, .data_bytes = 6 * kMiB});
   EXPECT_LT(trial.catch_up.value(), 5s);

@@ -118,8 +118,9 @@ TEST(LongestFailover, IsNeitherAPauseOfClientsNorTheFirstElection) {
 
 TEST(Explanation, OfLongRunFitsOnePage) {
   const Trace trace = record({.seed = 2, .time = 8s, .profile = find_profile("default")}).trace;
-  const auto [journal, violation] = chronicle(trace);
-  EXPECT_LE(std::ranges::count(explanation_text(explain(journal, violation)), '\n'), 60);
+  const auto [journal, violation] = chronicle(parsed(trace_text(trace)));
+  const std::string text = explanation_text(explain(journal, violation));
+  EXPECT_LE(std::ranges::count(text, '\n'), 60) << text;
 }
 
 TEST(Promises, CoverEveryInvariantOfTheManual) {

@@ -25,9 +25,9 @@ std::string what(const SimulationResult& result) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0xd8be0e1e6bf4ba97, 0x103f3da9e5a26e28,
-                                                    0x5efb8b679bfc31bb, 0x6afe5ca97f756ee9,
-                                                    0xa5c11c1c9cd9beec};
+  constexpr std::array<std::uint64_t, 5> kHashes = {0xabcfd7de0dab6a22, 0xfa4ed15d1f37c6a9,
+                                                    0x96e9e40f6552b177, 0xd9edf910a38f18db,
+                                                    0x54592015644caef1};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }

@@ -241,9 +241,18 @@ TEST(Election, VotesCountOnlyAfterCandidatesOwnVoteIsDurable) {
   EXPECT_TRUE(server.leads());
 }
 
+// Makes the server a follower whose term is durable, and whose first entry is not.
+void follow_with_stalled_disk(Server& server) {
+  server.hear(2, Term(1), heartbeat());
+  server.complete_writes();
+  AppendEntries append = heartbeat();
+  append.entries = entries_of({1});
+  server.hear(2, Term(1), append);
+}
+
 TEST(Election, EarlierWriteDoesNotMakeCandidatesVoteDurable) {
   Server server(Start{});
-  server.hear(2, Term(1), heartbeat());
+  follow_with_stalled_disk(server);
   while (server.follows()) server.wait_for_deadline();
   server.hear(2, Term(1), pre_vote(2));
   ASSERT_EQ(server.writes().size(), 2U);
@@ -257,13 +266,24 @@ TEST(Election, EarlierWriteDoesNotMakeCandidatesVoteDurable) {
 
 TEST(Election, StalledDiskDelaysButDoesNotPreventCampaign) {
   Server server(Start{});
-  server.hear(2, Term(1), heartbeat());  // the new term is on its way to the disk
+  follow_with_stalled_disk(server);
   const Instant heard = server.now();
   server.wait_for_deadline();
   EXPECT_TRUE(server.follows());
   while (server.follows()) server.wait_for_deadline();
   EXPECT_GE(server.now() - heard, 8 * kTimeout);
   EXPECT_LT(server.now() - heard, 10 * kTimeout);
+}
+
+// Its requests could not leave before that write.
+TEST(Election, NoCampaignBeginsUntilTermIsDurable) {
+  Server server(Start{});
+  server.hear(2, Term(1), heartbeat());
+  for (int timeouts = 0; timeouts < 20; ++timeouts) server.wait_for_deadline();
+  EXPECT_TRUE(server.follows());
+  server.complete_writes();
+  server.wait_for_deadline();
+  EXPECT_TRUE(server.campaigns());
 }
 
 TEST(Election, SoleVoterLeadsOnceItsVoteIsDurable) {

@@ -32,7 +32,8 @@ TEST(SnapshotReceiver, AcknowledgesPartsOnceTheyAreWritten) {
   server.step([](Raft& raft) { raft.snapshot_written(snapshot_at(5, 3), 100, 0); });
   const auto accepted = server.take<SnapshotAccepted>(2);
   ASSERT_EQ(accepted.size(), 1U);
-  EXPECT_EQ(accepted[0], (SnapshotAccepted{.position = position(5, 3), .received_bytes = 100}));
+  EXPECT_EQ(accepted[0],
+            (SnapshotAccepted{.position = position(5, 3), .received_bytes = 100, .gap = false}));
 }
 
 TEST(SnapshotReceiver, EachPartRestartsElectionTimer) {

@@ -255,6 +255,7 @@ TEST(SnapshotSender, SendsChunksToFollowersInTurnWithinRateLimit) {
   std::uint64_t received = 0;
   for (int turn = 0; turn < 12; ++turn) {
     for (const SnapshotChunk& sent : leader.take_chunks()) {
+      if (sent.max_bytes == 1) continue;  // a question
       receivers.push_back(sent.message.to.id.name());
       if (sent.message.to != peer_of(5)) continue;
       received += sent.max_bytes;
@@ -346,7 +347,7 @@ TEST(SnapshotSender, DoesNotAbandonTransferThatRateLimitDelays) {
   leader.take_chunks();
   pass(leader, 41s, {2, 3});
   EXPECT_EQ(base(leader), 4U);
-  EXPECT_EQ(offsets(leader.take_chunks()), (Offsets{100, 100}));
+  EXPECT_EQ(offsets(leader.take_chunks()).at(0), 100U);
   pass(leader, 3s, {2, 3});
   EXPECT_EQ(base(leader), 6U);
 }

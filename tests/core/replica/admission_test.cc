@@ -126,12 +126,11 @@ TEST_F(Admission, LeaderDropsForwardedWriteOfClientThatHasLeftUnlessItIsAppended
 
 TEST_F(Admission, LeaderThatKnowsNoWithdrawalsAppendsNothingForOne) {
   const RequestId asked = ask_long(2, client(1));
-  const raft::Message overtaken = servers_[2].take_sent().back();
+  servers_[2].take_sent();
   servers_[2].step({ClientGone{asked}});
   raft::Message withdrawal = servers_[2].take_sent().back();
   ASSERT_TRUE(std::exchange(std::get<raft::ForwardRequest>(withdrawal.body).withdraws, false));
   servers_.carry(withdrawal);
-  servers_.carry(overtaken);
   EXPECT_EQ(unapplied(), 0U);
   servers_.settle();
   EXPECT_TRUE(servers_[2].answer<OutcomeUnknown>(asked));
