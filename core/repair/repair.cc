@@ -18,7 +18,8 @@ std::string describe(const Hole& hole) {
 
 // Lets other members have the entries that were fetched for an incomplete commit, in place of those
 // fetched before. The member that gave them may lose its own copy before this one has stored them.
-void offer_fetched(Holdings& holdings, const std::vector<raft::Entry>& entries) {
+void offer_fetched(Damage& damage, const std::vector<raft::Entry>& entries) {
+  Holdings& holdings = damage.holdings;
   std::vector<Run>& runs = holdings.runs;
   if (!holdings.in_memory.empty()) {
     const raft::Index stored = holdings.in_memory.front().index.previous();
@@ -26,8 +27,13 @@ void offer_fetched(Holdings& holdings, const std::vector<raft::Entry>& entries) 
     if (!runs.empty()) runs.back().last = stored;
     holdings.in_memory.clear();
   }
-  const raft::Index stored = runs.empty() ? holdings.base.index : runs.back().last;
-  if (entries.empty() || entries.front().index != stored.next()) return;
+  const raft::LogPosition before = *damage.doubted_end;
+  if (entries.empty() || entries.front().index != before.index.next()) return;
+  if (runs.empty() && before.index == damage.snapshot_index) holdings.base = before;
+  // The entries may continue a snapshot, and the stored records be a dead end.
+  const raft::LogPosition end =
+      runs.empty() ? holdings.base : raft::LogPosition{runs.back().last, runs.back().term};
+  if (end != before) return;
   holdings.in_memory = entries;
   for (const raft::Entry& entry : entries) {
     if (runs.empty() || runs.back().term != entry.term)
@@ -107,8 +113,7 @@ void Repair::answered(Instant now, const Result<Answer>& answer) {
   round_.addresses.erase(round_.addresses.begin());
   if (doubt_) {
     doubt_->end_visit();
-    // After a snapshot was fetched, the entries may belong to another log than the stored ones.
-    if (mends_.discarded == raft::Index()) offer_fetched(damage_.holdings, doubt_->entries());
+    offer_fetched(damage_, doubt_->entries());
   }
   conclude();
   if (outcome_) return;
