@@ -169,6 +169,8 @@ void print_nodes(const std::vector<NodeView>& views, const Context& context) {
   if (std::ranges::none_of(views, waits_longer)) {
     omit("TIMEOUT");
     omit("VOTE-WAIT");
+  } else {
+    spare.insert(spare.end(), {"VOTE-WAIT", "TIMEOUT"});
   }
   // Omit columns if the table is wider than the terminal.
   for (const char* heading : spare) {
