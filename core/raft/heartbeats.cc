@@ -59,8 +59,8 @@ bool ping_if_due(State& state) {
   const auto due = state.measurements.ping_due();
   if (interval == Duration() || (due && state.now < *due)) return false;
   // With a fixed pause, the pings of a process that runs periodically could always be on time.
-  state.measurements.note_pings(state.now,
-                                state.random.between(interval * 3 / 4, interval * 5 / 4));
+  Random jitter(static_cast<std::uint64_t>(state.now.time_since_epoch().count()));
+  state.measurements.note_pings(state.now, jitter.between(interval * 3 / 4, interval * 5 / 4));
   const Configuration& configuration = state.configuration();
   state.measurements.keep_only(configuration);
   if (!state.is_voter() || state.removed || state.trust.replaced()) return true;
@@ -78,10 +78,14 @@ void handle_ping(State& state, const Message& message, const Ping& ping) {
 
 void handle_pong(State& state, const Role& role, const Message& message, const Pong& pong) {
   if (!state.configuration().has(message.from)) return;
+  // Of the answers that a pause has held up, only the first counts. A leader measures with rounds.
+  const Measurements::Link* link = state.measurements.link(message.from.id);
+  const bool follows_another = link != nullptr && link->fitness &&
+                               state.now - link->answered < state.options.ping_interval / 2;
   state.measurements.add_fitness(message.from.id, pong.fitness, state.now);
-  // A leader measures with its rounds. The answer to an earlier ping was held up, or is a copy.
-  if (std::holds_alternative<Leader>(role) || pong.echo != state.measurements.pinged()) return;
-  state.measurements.add_round_trip(message.from.id, state.now - pong.echo, state.now);
+  if (follows_another || std::holds_alternative<Leader>(role)) return;
+  if (pong.echo >= Instant() && pong.echo <= state.measurements.pinged())
+    state.measurements.add_round_trip(message.from.id, state.now - pong.echo, state.now);
 }
 
 Fitness own_fitness(const State& state) {

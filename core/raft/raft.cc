@@ -26,7 +26,9 @@ bool is_backed_up(const State& state, const Leader& leader) {
   if (leader.uncommitted_bytes <= kMuchBytes) return false;
   const Instant oldest = quorum_value(state.configuration(), [&](const ServerId& id) {
     const Progress* progress = leader.follower(id);
-    if (progress == nullptr || !progress->replicating()) return state.now;
+    if (progress == nullptr || std::holds_alternative<Probe>(progress->state))
+      return progress == nullptr || progress->answers(state.now) ? state.now : Instant();
+    if (!progress->replicating()) return Instant();
     const auto& in_flight = std::get<Replicate>(progress->state).in_flight;
     return in_flight.empty() ? state.now : in_flight.front().sent;
   });

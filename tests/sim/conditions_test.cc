@@ -14,7 +14,7 @@ constexpr std::uint64_t kMiB = 1 << 20;
 
 Trial tried(const std::string& lines, Duration time, const Prober::Load& load = {}) {
   const std::string settings = "ordered-links\ncounts-syncs\nping-interval 1s\nfeature-level 5\n";
-  const TriedSeed trial = try_seed({trace_of(settings + lines), time, load}, 1);
+  TriedSeed trial = try_seed({trace_of(settings + lines), time, load}, 1);
   EXPECT_FALSE(trial.result.violation);
   return trial;
 }
@@ -40,9 +40,11 @@ TEST(Conditions, LargeValuesCauseNoElectionAndDoNotFail) {
 }
 
 TEST(Conditions, MoreThanLinkCarriesIsRefused) {
-  const Trial trial = tried("bandwidth 10Mbit", 8s, {20ms, 64 << 10});
-  EXPECT_EQ(trial.elections, 0U);
-  EXPECT_GT(trial.refused, trial.unknown);
+  for (const std::string fault : {"", "1s crash follower"}) {
+    const Trial trial = tried("bandwidth 10Mbit\n" + fault, 15s, {20ms, 64 << 10});
+    EXPECT_EQ(trial.elections, 0U) << fault;
+    EXPECT_GT(trial.refused, trial.unknown) << fault;
+  }
 }
 
 TEST(Conditions, LostPacketsRarelyCauseElections) {
@@ -75,6 +77,11 @@ TEST(Conditions, FarLeaderAlsoMovesUnderLoad) {
   const Trial trial =
       tried("bandwidth 1Gbit\n3s link leader to others rtt 200ms", 35s, {20ms, 24 << 10});
   EXPECT_EQ(trial.elections, 1U);
+}
+
+TEST(Conditions, VeryDistantServerIsNotChosen) {
+  EXPECT_EQ(
+      tried("0s link n3 to others rtt 1300ms\n0s link n1 to n2 rtt 40ms", 90s, {1s}).elections, 0U);
 }
 
 TEST(Conditions, StarvedOrFarLeaderMovesOnce) {
