@@ -8,6 +8,7 @@
 #include "core/base/program_version.h"
 #include "core/base/text.h"
 #include "core/codec/founding_codec.h"
+#include "core/raft/waits.h"
 #include "io/net/host_port.h"
 #include "server/access/root_token.h"
 #include "server/access/tls_warnings.h"
@@ -52,9 +53,7 @@ Server::Server(const Options& options, StartUp start_up, MemoryWatch& memory, Lo
       phase_(std::move(start_up.beginning)),
       turns_(loop_.get(), [this] { return turn(); }),
       tick_timer_(loop_.get(), [this] { tick(); }),
-      // A transfer takes one election timeout, or more with slow links and disks.
-      shutdown_(loop_.get(), {.hand_over = std::max<Duration>(2 * options.election_timeout, 4s)},
-                shutdown_steps()) {}
+      shutdown_(loop_.get(), {}, shutdown_steps()) {}
 
 Node* Server::node() const {
   const auto* member = std::get_if<AsMember>(&phase_);
@@ -503,6 +502,9 @@ Shutdown::Steps Server::shutdown_steps() {
 
 bool Server::hand_over(Shutdown::Done done) {
   if (node() == nullptr || !node()->raft().is_leader()) return false;
+  // A transfer takes at most an election timeout and a vote, unless the disk or the loop is stuck.
+  const raft::State& state = node()->raft().state();
+  shutdown_.set_hand_over_time(2 * (state.timeout + raft::wait_for_votes(state)));
   node()->submit(
       raft::TransferLeadership{}, Caller::server(),
       [this, done = std::move(done)](const Outcome& outcome) {

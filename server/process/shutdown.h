@@ -44,6 +44,8 @@ class Shutdown {
   void close();
   bool begun() const { return stage_ != Stage::kRunning; }
   bool closes() const { return stage_ == Stage::kClosing; }
+  // Replaces Times::hand_over. Call before or within Steps::hand_over.
+  void set_hand_over_time(Duration time) { times_.hand_over = time; }
 
  private:
   enum class Stage : std::uint8_t {
@@ -60,7 +62,7 @@ class Shutdown {
   void hand_over();
   void stop_listening();
 
-  const Times times_;
+  Times times_;
   const Steps steps_;
   io::Timer timer_;
   Stage stage_ = Stage::kRunning;
