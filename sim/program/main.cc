@@ -186,7 +186,7 @@ class CommandLine {
         ->type_name("LINE");
     app.add_option("--time", try_.time,
                    "simulated time (default: until well after the last fault)");
-    option("--rate", try_.rate, "writes a second")->check(CLI::Range(0.01, 1000.0).description(""));
+    option("--rate", try_.rate, "writes a second")->type_name("N");
     option("--value-size", try_.value_size, "size of each value, after compression");
     option("--data", try_.data,
            "data that a server gets as a snapshot if it was down from the start");

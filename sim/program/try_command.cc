@@ -3,7 +3,6 @@
 #include <unistd.h>
 #include <algorithm>
 #include <array>
-#include <cmath>
 #include <iomanip>
 #include <iostream>
 #include <nlohmann/json.hpp>
@@ -130,8 +129,11 @@ Result<Prober::Load> load_of(const TryArguments& arguments) {
   if (!value_bytes) return failure("--value-size: " + value_bytes.error().message);
   const auto data_bytes = parse_size(arguments.data, 0, kMostDataBytes);
   if (!data_bytes) return failure("--data: " + data_bytes.error().message);
-  if (!std::isfinite(arguments.rate)) return failure("--rate: expected a number");
-  return Prober::Load{Duration(std::llround(1e6 / arguments.rate)), *value_bytes, *data_bytes};
+  // Read as seconds, the rate has six decimals without floating point.
+  const auto millionths = parse_duration(arguments.rate + "s", 10ms, 1000s);
+  if (!millionths || arguments.rate.find_first_not_of("0123456789.") != std::string::npos)
+    return failure("--rate: expected a number from 0.01 to 1000");
+  return Prober::Load{Duration(1'000'000'000'000 / millionths->count()), *value_bytes, *data_bytes};
 }
 
 // Returns whether the simulator's checks have the memory for all values.

@@ -30,7 +30,7 @@ struct TryArguments {
   std::vector<std::string> isolate;
   std::vector<std::string> lines;  // of a trace
   std::string time;
-  double rate = 20;
+  std::string rate = "20";
   std::string value_size = "8";
   std::string data = "0";
   std::string seeds = "200";
