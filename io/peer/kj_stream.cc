@@ -30,6 +30,10 @@ void configure(uv_tcp_t& tcp) {
   if (uv_fileno(as_uv_handle(tcp), &socket) == 0) {
     ::setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &kUnacknowledgedMs,
                  sizeof(kUnacknowledgedMs));
+    // With any limit, Linux spreads a window over the round trip. Otherwise each large value leaves
+    // as a burst that overflows the queue of a thin link, and the losses keep the window small.
+    constexpr unsigned kHighestRate = std::numeric_limits<unsigned>::max() - 1;
+    ::setsockopt(socket, SOL_SOCKET, SO_MAX_PACING_RATE, &kHighestRate, sizeof(kHighestRate));
   }
 #endif
 }
