@@ -56,8 +56,9 @@ interface Gate {
   # (core/discovery/joining.h). Returns when the outcome is known.
   join @2 (request :Data) -> (reply :Data);
 
-  # Asks for data that a damaged member lacks (core/repair/repair_messages.h).
-  repair @3 (question :Data) -> (answer :Data);
+  # Asks for data that a damaged member lacks (core/repair/repair_messages.h). `staysOpen`: the next
+  # question may use this connection. Versions up to 0.4.0 close it within two seconds.
+  repair @3 (question :Data) -> (answer :Data, staysOpen :Bool);
 
   # Asks what the server has in its directory (core/discovery/standing.h). The release 1ac75ca lacks
   # this method.

@@ -90,7 +90,14 @@ void Repair::begin_round() {
 }
 
 void Repair::answered(Instant now, const Result<Answer>& answer) {
+  fills_ = false;
   if (receive_) {
+    // A broken connection must not cost a long download.
+    if (!answer && receive_->received_bytes() > 0 && !std::exchange(repeats_chunk_, true)) {
+      due_ = now + kPauseBetweenRounds;
+      return;
+    }
+    repeats_chunk_ = false;
     take_chunk(answer);
     if (!receive_ && failed_fetches_ > 0) due_ = now + kPauseBetweenRounds;
     return conclude();
@@ -102,7 +109,8 @@ void Repair::answered(Instant now, const Result<Answer>& answer) {
     troubles_.erase(address);
     take(*answer);
     if (doubt_ && doubt_->take(*answer)) return;
-    if (fill(answer->entries)) {
+    fills_ = fill(answer->entries);
+    if (fills_) {
       // All members are asked for the next hole, this one first.
       begin_round();
       std::erase(round_.addresses, address);
@@ -288,6 +296,7 @@ std::string Repair::progress() const {
            std::to_string(receive_->received_bytes()) + " of " +
            std::to_string(round_.offer->file.size_bytes) + " bytes";
   }
+  if (fills_ && !damage_.holes.empty()) return "fetching " + describe(damage_.holes.front());
   std::string text = awaited();
   if (!heard_ && !damage_.holdings.members && peers_.empty())
     text += "; the members are unknown: name them with --peers";

@@ -113,6 +113,8 @@ class Repair {
   Instant due_{};
   std::optional<storage::SnapshotReceive> receive_;  // of round_.offer
   int failed_fetches_ = 0;                           // in a row
+  bool repeats_chunk_ = false;
+  bool fills_ = false;  // the last answer brought entries
   std::vector<Offer> damaged_offers_;
   // By address: why the last question had no answer.
   std::map<std::string, std::string> troubles_;

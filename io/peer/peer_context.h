@@ -31,6 +31,8 @@ struct PeerTransportOptions {
   Duration connect_timeout = 2s;
   // Limit for a server to answer a handshake, and for a client to begin one.
   Duration handshake_timeout = 2s;
+  // Limit for a damaged member to receive an answer and ask its next question.
+  Duration repair_timeout = 60s;
   // Limits of the back-off between attempts to connect. The back-off doubles after each attempt,
   // and the delay is drawn from its upper half.
   Duration backoff_min = 50ms;

@@ -164,6 +164,11 @@ class PeerReception::Gate final : public CancellableServer<proto::Gate> {
     const std::string refusal =
         question ? reception.check_claim(question->from.id, "", kv::kFeatureLevel)
                  : question.error().message;
+    if (refusal.empty() && !reception.sender_) {
+      reception.was_asked_ = true;
+      reception.stream_->limit_input(kBytesBeforeHandshake);
+      context.getResults().setStaysOpen(true);
+    }
     const auto ask = [&](const auto& reply) {
       if (!refusal.empty()) return reply(repair::encode_answer({.refusal = refusal}));
       reception.context_.handler.on_repair_question(
@@ -237,11 +242,20 @@ kj::Promise<void> PeerReception::await_handshake() {
       .afterDelay(to_kj(context_.options.handshake_timeout))
       .then([this]() -> kj::Promise<void> {
         if (sender_) return kj::NEVER_DONE;
+        if (was_asked_) return await_question();
         // A sender that waits for our answer is not late.
         if (awaits_answer_) return await_handshake();
         cut_off("the handshake timed out");
         return kj::READY_NOW;
       });
+}
+
+kj::Promise<void> PeerReception::await_question() {
+  if (sender_) return kj::NEVER_DONE;
+  if (!std::exchange(was_asked_, false) && !awaits_answer_) return kj::READY_NOW;
+  return context_.port.timer().afterDelay(to_kj(context_.options.repair_timeout)).then([this] {
+    return await_question();
+  });
 }
 
 void PeerReception::cut_off(const std::string& reason) {

@@ -71,6 +71,8 @@ class PeerReception {
   std::string check_joiner(const Bytes& message);
   // Cuts the connection off if no handshake comes in time.
   kj::Promise<void> await_handshake();
+  // Ends the connection of a damaged member, which makes no handshake, when its questions stop.
+  kj::Promise<void> await_question();
   // Ends the sender's other connections; with `only_for_heartbeats`, only that one.
   void end_other_connections(const raft::ServerId& sender, bool only_for_heartbeats);
 
@@ -85,6 +87,8 @@ class PeerReception {
   bool for_heartbeats_ = false;
   // A request to join, or the question of a damaged member, waits for its answer.
   bool awaits_answer_ = false;
+  // A damaged member has asked since await_question() last looked.
+  bool was_asked_ = false;
   bool ended_ = false;
   kj::Own<kj::PromiseFulfiller<void>> end_;
   kj::Promise<void> when_ended_ = nullptr;

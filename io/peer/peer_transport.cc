@@ -39,15 +39,6 @@ kj::Promise<Bytes> ask_to_join(GateConnection& connection, const Bytes& message)
   });
 }
 
-kj::Promise<Bytes> ask_to_repair(GateConnection& connection, const Bytes& message) {
-  connection.expect_large_answer();
-  auto request = connection.gate().repairRequest();
-  request.setQuestion(wire::as_data(message.view()));
-  return request.send().then([](capnp::Response<proto::Gate::RepairResults>&& response) {
-    return Bytes::copy_of(wire::as_view(response.getAnswer()));
-  });
-}
-
 }  // namespace
 
 PeerTransport::PeerTransport(KjEventPort& port, const PeerTransportOptions& options,
@@ -92,6 +83,7 @@ Result<void> PeerTransport::keep(Result<std::unique_ptr<TcpListener>> listener, 
 void PeerTransport::join_cluster(raft::ClusterId cluster_id, raft::ServerStart start,
                                  std::string address) {
   ANCHOR_ASSERT(!context_.membership);
+  kept_.reset();
   context_.membership =
       PeerMembership{cluster_id, std::move(start), std::move(address), admits_only_certified()};
 }
@@ -218,7 +210,26 @@ void PeerTransport::call_join(const std::string& address, Bytes message, Duratio
 
 void PeerTransport::call_repair(const std::string& address, Bytes message, Duration timeout,
                                 std::function<void(Result<Bytes>)> answered) {
-  call(address, std::move(message), timeout, std::move(answered), ask_to_repair);
+  const auto ask = [this, address](GateConnection& connection, const Bytes& question) {
+    connection.expect_large_answer();
+    auto request = connection.gate().repairRequest();
+    request.setQuestion(wire::as_data(question.view()));
+    return request.send().then([this, address, &connection](auto&& response) {
+      if (response.getStaysOpen())
+        kept_ = KeptConnection{address, uv_now(context_.port.loop()), kj::addRef(connection)};
+      return Bytes::copy_of(wire::as_view(response.getAnswer()));
+    });
+  };
+  call(address, std::move(message), timeout, std::move(answered), ask);
+}
+
+kj::Own<GateConnection> PeerTransport::take_kept(const std::string& address) {
+  constexpr std::uint64_t kMomentMs = 5000;
+  auto kept = std::exchange(kept_, std::nullopt);
+  const bool fits = kept && kept->address == address &&
+                    uv_now(context_.port.loop()) - kept->answered_ms < kMomentMs &&
+                    !kept->connection->stream().ended_by_peer();
+  return fits ? kj::mv(kept->connection) : kj::Own<GateConnection>();
 }
 
 void PeerTransport::call_standing(const std::string& address, Duration timeout,
@@ -231,7 +242,7 @@ void PeerTransport::call_standing(const std::string& address, Duration timeout,
 
 template <typename Ask>
 void PeerTransport::call(const std::string& address, Bytes message, Duration timeout,
-                         std::function<void(Result<Bytes>)> answered, Ask ask) {
+                         std::function<void(Result<Bytes>)> answered, const Ask& ask) {
   ANCHOR_ASSERT(!context_.closing);
   // Exactly one of the two continuations is called, once.
   auto report = std::make_shared<std::function<void(Result<Bytes>)>>(
@@ -239,15 +250,21 @@ void PeerTransport::call(const std::string& address, Bytes message, Duration tim
         if (!context_.closing) answered(std::move(result));
       });
   auto tls_answered = std::make_shared<bool>();
-  auto dialled = dial_peer(context_, address, [tls_answered] { *tls_answered = true; });
-  auto answer = dialled.then(
-      [this, ask, tls_answered, message = std::move(message)](kj::Own<KjStream>&& stream) {
-        // Then TLS has worked, and the port is wrong.
-        stream->on_http_answer([tls_answered] { *tls_answered = false; });
-        auto connection = kj::heap<GateConnection>(kj::mv(stream), context_.options);
-        auto reply = ask(*connection, message);
-        return reply.attach(kj::mv(connection));
-      });
+  const auto ask_over = [ask = std::decay_t<Ask>(ask),
+                         message = std::move(message)](kj::Own<GateConnection> connection) {
+    auto reply = ask(*connection, message);
+    return reply.attach(kj::mv(connection));
+  };
+  const auto dialled = [this, ask_over, tls_answered](kj::Own<KjStream>&& stream) {
+    // Then TLS has worked, and the port is wrong.
+    stream->on_http_answer([tls_answered] { *tls_answered = false; });
+    return ask_over(kj::refcounted<GateConnection>(kj::mv(stream), context_.options));
+  };
+  auto kept = take_kept(address);
+  auto answer =
+      kept.get() != nullptr ? ask_over(kj::mv(kept)) : dial_peer(context_, address, [tls_answered] {
+                                                         *tls_answered = true;
+                                                       }).then(kj::cp(dialled));
   tasks_->add(
       context_.port.timer()
           .timeoutAfter(to_kj(timeout), kj::mv(answer))
@@ -318,6 +335,7 @@ void PeerTransport::flush() {
   if (!context_.closing) return;
   links_.clear();
   tasks_.reset();
+  kept_.reset();
   context_.open_handles.when_none_left(std::move(closed_));
 }
 

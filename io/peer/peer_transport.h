@@ -23,6 +23,7 @@
 
 namespace anchor::io {
 
+class GateConnection;
 class PeerLink;
 class PeerReception;
 
@@ -104,7 +105,8 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   void call_join(const std::string& address, Bytes message, Duration timeout,
                  std::function<void(Result<Bytes>)> answered);
 
-  // Does the same with the question of a damaged member (core/repair/repair_messages.h).
+  // Does the same with the question of a damaged member (core/repair/repair_messages.h). Successive
+  // questions to an address share a connection, because a new one starts slowly on a long link.
   void call_repair(const std::string& address, Bytes message, Duration timeout,
                    std::function<void(Result<Bytes>)> answered);
 
@@ -121,9 +123,18 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   void close(std::function<void()> closed);
 
  private:
+  // The connection that brought the last answer for a repair.
+  struct KeptConnection {
+    std::string address;
+    std::uint64_t answered_ms = 0;
+    kj::Own<GateConnection> connection;
+  };
+
+  // Returns null unless the kept connection is to this address, and was used a moment ago.
+  kj::Own<GateConnection> take_kept(const std::string& address);
   template <typename Ask>
   void call(const std::string& address, Bytes message, Duration timeout,
-            std::function<void(Result<Bytes>)> answered, Ask ask);
+            std::function<void(Result<Bytes>)> answered, const Ask& ask);
   TcpListener::Handlers listener_handlers(bool never_tls);
   Result<void> keep(Result<std::unique_ptr<TcpListener>> listener, bool never_tls);
   bool admits_only_certified() const;
@@ -140,6 +151,7 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   // Removed links, until they can be destroyed where none of their promises runs.
   std::vector<std::unique_ptr<PeerLink>> removed_links_;
 
+  std::optional<KeptConnection> kept_;
   // Incoming connections, and calls that need no handshake; empty once closed.
   std::optional<kj::TaskSet> tasks_;
   std::function<void()> closed_;

@@ -59,10 +59,10 @@ std::string level_mismatch(const PeerContext& context, const raft::ServerId& id,
                            std::uint64_t level);
 
 // An outgoing connection, and the gate at its other end.
-class GateConnection {
+class GateConnection : public kj::Refcounted {
  public:
   GateConnection(kj::Own<KjStream> stream, const PeerTransportOptions& options);
-  ~GateConnection() noexcept(false);
+  ~GateConnection() noexcept(false) override;
 
   proto::Gate::Client gate();
   const KjStream& stream() const { return *stream_; }

@@ -11,7 +11,7 @@ namespace {
 // An answer may bring a megabyte over a slow link. So the timeout of questions to an address
 // doubles after a slow failure, up to that of a chunk.
 constexpr Duration kQuestionTimeout = 3s;
-constexpr Duration kChunkTimeout = 15s;
+constexpr Duration kChunkTimeout = 30s;
 // A repair that lasts is logged after this time, and then once a minute.
 constexpr Duration kFirstReport = 3s;
 

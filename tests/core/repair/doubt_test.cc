@@ -145,6 +145,24 @@ TEST_F(IncompleteCommit, NeedlessSnapshotDoesNotHideLongerLogBehindOlderOne) {
   EXPECT_FALSE(mended().doubt->timed_out);
 }
 
+TEST_F(IncompleteCommit, DownloadOfSnapshotContinuesAfterLostAnswer) {
+  others_["n2"] = {.log = {1, 1, 3}, .snapshot = snapshot_at(3, 3)};
+  std::vector<std::uint64_t> offsets;
+  for (; now_ < Instant(5s) && repair_.damage().snapshot_index == Index(); now_ += 10ms) {
+    const auto call = repair_.step(now_);
+    if (!call) continue;
+    Result<Answer> given = ask(*call);
+    if (call->question.snapshot) {
+      offsets.push_back(call->question.offset);
+      if (offsets.size() == 1) given->chunk = Bytes::copy_of(given->chunk.text().substr(0, 10));
+      if (offsets.size() == 2) given = failure("connection reset");
+    }
+    repair_.answered(now_, given);
+  }
+  EXPECT_EQ(offsets, (std::vector<std::uint64_t>{0, 10, 10}));
+  EXPECT_EQ(repair_.damage().snapshot_index, Index(3));
+}
+
 TEST_F(IncompleteCommit, KeepsFetchedEntriesThatFollowFetchedSnapshot) {
   others_["n2"] = {.log = {1, 1, 3, 3, 3}, .snapshot = snapshot_at(3, 3)};
   others_["n3"].log = {1, 1, 3, 3};
