@@ -69,10 +69,16 @@ std::uint64_t LogFollower::checked_time(std::uint64_t asked_ms, const HttpReplyI
 
 std::expected<Excerpt, Failure> LogFollower::ask(std::uint64_t from) {
   const GlobalOptions& options = agent_.context.options;
+  // An answer has up to 4 MiB, and would never arrive over a thin link within a fixed time.
+  const auto options_for = [&](const std::vector<std::string>& endpoints) {
+    return ClientOptions{.endpoints = endpoints,
+                         .security = options.security,
+                         .timeout = options.timeout,
+                         .stretches = options.default_timeout};
+  };
   if (std::vector<std::string> usable = agent_.endpoints.get(); usable != endpoints_) {
     endpoints_ = std::move(usable);
-    client_.emplace(ClientOptions{
-        .endpoints = endpoints_, .security = options.security, .timeout = options.timeout});
+    client_.emplace(options_for(endpoints_));
   }
   const std::uint64_t asked_ms = io::unix_now_ms();
   const HttpRequestOut request = log_request(from);
@@ -80,8 +86,7 @@ std::expected<Excerpt, Failure> LogFollower::ask(std::uint64_t from) {
   // Each server cuts its log at another time.
   for (const std::string& endpoint : endpoints_) {
     if (!is_compacted(reply)) break;
-    auto other = client_->ask(endpoint, request, {options.timeout, options.timeout});
-    if (other && other->status == 200) reply = *std::move(other);
+    if (auto other = Client(options_for({endpoint})).send(request)) reply = std::move(other);
   }
   auto position = position_in(reply, asked_ms);
   if (!position) return std::unexpected(position.error());

@@ -295,6 +295,7 @@ ClientOptions client_options(const GlobalOptions& options, Console& console) {
   ClientOptions client{.endpoints = options.endpoints,
                        .security = options.security,
                        .timeout = options.timeout,
+                       .stretches = options.default_timeout,
                        .session_scope = std::bind_front(session_scope, options.security)};
   if (!options.quiet) {
     client.note = [&console](const std::string& text) {

@@ -26,6 +26,7 @@ struct GlobalOptions {
   Security security{};
   OutputFormat format = OutputFormat::kTable;
   Duration timeout = 5s;
+  bool default_timeout = false;  // --timeout was not given
   bool no_color = false;
   bool quiet = false;
   bool debug = false;

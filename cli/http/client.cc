@@ -16,6 +16,8 @@ using Reply = std::expected<HttpReplyIn, Failure>;
 constexpr Duration kPauseBetweenRounds = 200ms;
 // Before a server reports that there is no leader, it waits for one, 1.2 s by default.
 constexpr Duration kTimeToAnswer = 1500ms;
+// Maximum time that slow links and disks add to a timeout (ClientOptions::stretches).
+constexpr Duration kLongestStretch = 90s;
 
 // Returns the timeouts for the first of the remaining endpoints. An endpoint that does not answer
 // must leave time for the others, but one without a leader needs enough time to report that.
@@ -60,9 +62,14 @@ struct Client::Tries {
   std::optional<Duration> pause{};
   bool awaits_lookup = false;
   bool unresolved = false;
+  Duration stretched{};
 
   Duration left() const {
     return std::max(std::chrono::duration_cast<Duration>(deadline - Clock::now()), Duration(1));
+  }
+  // Adds the longest travel time of any attempt. With their sum, attempts might never end.
+  void stretch(Duration travel) {
+    if (travel > stretched) deadline += travel - std::exchange(stretched, travel);
   }
   void add(TryOn&& try_on) {
     if (try_on.pause) pause = std::max(pause.value_or(0us), *try_on.pause);
@@ -129,29 +136,39 @@ Reply Client::send_until(HttpRequestOut request, Clock::time_point deadline) {
   }
 }
 
+HttpTimeouts Client::plan_attempt(const std::string& endpoint, HttpRequestOut& request,
+                                  Duration left, std::size_t endpoints) {
+  // A request that waits for long needs as much time to connect as any other, also late.
+  const bool waits = request.wait > Duration::zero();
+  HttpTimeouts timeouts = share_of(waits ? std::min(left, options_.timeout) : left, endpoints);
+  // A request that must not be sent twice gets all the time, because no other attempt follows it.
+  if (!request.repeatable()) timeouts.whole = left;
+  if (const auto wait = std::chrono::ceil<std::chrono::milliseconds>(left - options_.timeout);
+      waits && wait > 0ms) {
+    request.target += "&wait=" + std::to_string(wait.count()) + "ms";
+    timeouts.whole += wait;
+    timeouts.worth_waiting = liveness_check(endpoint, request.stop);
+  } else if (request.takes_many_syncs && options_.stretches) {
+    timeouts.whole += kLongestStretch;
+    timeouts.worth_waiting = liveness_check(endpoint, request.stop);
+  } else if (!request.take_body) {
+    timeouts.connect = std::min(timeouts.connect + 3 * sender_.link_times().round_trip, left);
+    timeouts.worth_waiting = share_check(endpoint, request, timeouts.whole, left);
+    timeouts.check_interval = 20ms;
+    timeouts.whole = options_.stretches ? left + kLongestStretch : left;
+  }
+  return timeouts;
+}
+
 std::optional<Reply> Client::try_all(const HttpRequestOut& request, Tries& tries) {
   std::vector<std::string> to_ask = endpoints_;
   if (!std::exchange(lookups_begun_, true)) begin_lookups(to_ask);
   for (std::size_t i = 0; i < to_ask.size(); ++i) {
     const std::string endpoint = to_ask[i];
-    const Duration left = tries.left();
-    // A request that waits for long needs as much time to connect as any other, also late.
-    const bool waits = request.wait > Duration::zero();
-    HttpTimeouts timeouts =
-        share_of(waits ? std::min(left, options_.timeout) : left, to_ask.size() - i);
-    // A request that must not be sent twice gets all the time, because no other attempt follows it.
-    if (!request.repeatable()) timeouts.whole = left;
     HttpRequestOut attempt = request;
-    if (const auto wait = std::chrono::ceil<std::chrono::milliseconds>(left - options_.timeout);
-        waits && wait > 0ms) {
-      attempt.target += "&wait=" + std::to_string(wait.count()) + "ms";
-      timeouts.whole += wait;
-      timeouts.worth_waiting = liveness_check(endpoint, request.stop);
-    } else if (request.matters() && timeouts.whole >= kTimeToAnswer && timeouts.whole < left) {
-      timeouts.worth_waiting = readiness_check(endpoint, request.stop, timeouts.whole);
-      timeouts.whole = left;
-    }
+    const HttpTimeouts timeouts = plan_attempt(endpoint, attempt, tries.left(), to_ask.size() - i);
     auto answer = exchange(sender_, endpoint, attempt, timeouts);
+    if (options_.stretches) tries.stretch(sender_.link_times().travel);
     tries.awaits_lookup |= !answer && answer.error().awaits_lookup;
     tries.unresolved |= !answer && answer.error().unresolved;
     Verdict verdict = judge(endpoint, request, std::move(answer));
@@ -198,19 +215,25 @@ std::function<bool()> Client::liveness_check(const std::string& endpoint,
   };
 }
 
-// Over slow links or disks, a write takes as long at the next endpoint, and would be sent again.
-std::function<bool()> Client::readiness_check(const std::string& endpoint,
-                                              const std::stop_token& stop, Duration share) {
-  // The function is called once a second, so this is the last call within the share.
-  static constexpr Duration kLastCall = 1100ms;
-  return [this, endpoint, stop, share, end = Clock::now() + share, failed = false]() mutable {
-    const auto left = std::chrono::duration_cast<Duration>(end - Clock::now());
-    if (left > kLastCall) return true;
-    if (failed || left <= Duration::zero()) return left > Duration::zero();
+// Over slow links or disks, a request takes as long at the next endpoint, and would be sent again.
+std::function<bool()> Client::share_check(const std::string& endpoint,
+                                          const HttpRequestOut& request, Duration share,
+                                          Duration all) {
+  static constexpr Duration kProbeTime = 600ms;
+  return [this, endpoint, stop = request.stop, share, all, began = Clock::now(), granted = share,
+          probes = request.writes() && share >= kTimeToAnswer]() mutable {
+    const auto [round_trip, travel] = sender_.link_times();
+    // A new connection with TLS brings its first answer after three round trips.
+    const Duration for_link = travel + 4 * round_trip;
+    const Duration most = options_.stretches ? all + for_link : all;
+    const Duration left = std::min(granted + for_link, most) -
+                          std::chrono::duration_cast<Duration>(Clock::now() - began);
+    if (left <= Duration::zero()) return false;
+    if (!probes || granted + for_link >= most || left > kProbeTime + 3 * round_trip) return true;
     const auto ready = ask(endpoint, {.target = "/readyz", .stop = stop}, {left, left});
-    failed = !ready || ready->status != 200;
-    if (!failed) end = Clock::now() + share;
-    return ready.has_value() || Clock::now() + 10ms < end;
+    probes = ready && ready->status == 200;
+    if (probes) granted += share;
+    return true;
   };
 }
 
@@ -230,7 +253,7 @@ void Client::note(const std::string& cause, const char* consequence) {
 // --- Writes that take effect exactly once --------------------------------------------------------
 
 Reply Client::write(HttpRequestOut request) {
-  const auto deadline = Clock::now() + options_.timeout;
+  auto deadline = Clock::now() + options_.timeout;
   if (session_ && session_->expires < Clock::now()) close_session();
   if (session_) {
     Reply reply = write_in_session(request, deadline);
@@ -248,6 +271,7 @@ Reply Client::write(HttpRequestOut request) {
   const auto opened = open_session(deadline);
   if (!opened) return std::unexpected(opened.error());
   if (!session_) return send_until(std::move(request), deadline);
+  if (options_.stretches) deadline = Clock::now() + options_.timeout;
   return write_in_session(std::move(request), deadline);
 }
 
@@ -275,6 +299,10 @@ Reply Client::write_in_session(HttpRequestOut request, Clock::time_point deadlin
   request.headers.push_back("Anchor-Session: " + std::to_string(session_->id));
   request.headers.push_back("Anchor-Sequence: " + std::to_string(session_->next_sequence));
   request.harmless_twice = true;
+  // Through a follower, a value crosses two links. Other addresses may not be reachable from here.
+  constexpr std::size_t kLargeBytes = 256 << 10;
+  if (request.body.size() >= kLargeBytes && std::ranges::count(options_.endpoints, leader_) > 0)
+    move_to_front(std::exchange(leader_, {}));
   auto reply = send_until(std::move(request), deadline);
   const std::uint64_t revision = reply ? number_header(*reply, "Anchor-Revision").value_or(0) : 0;
   changed_something_ = revision > revision_;
@@ -322,7 +350,12 @@ void Client::read_status(Clock::time_point deadline) {
   session_scope_ = options_.session_scope(text_in(*status, "cluster_id"));
   revision_ = number_in(*status, "revision");
   leader_known_ = !text_in(*status, "leader_id").empty();
-  if (endpoints_.size() == 1) adopt_endpoints(list_in(*status, "peers"));
+  const Json& peers = list_in(*status, "peers");
+  for (const Json& peer : peers) {
+    if (text_in(peer, "id") == text_in(*status, "leader_id"))
+      leader_ = text_in(peer, "http_address");
+  }
+  if (endpoints_.size() == 1) adopt_endpoints(peers);
 }
 
 std::expected<void, Failure> Client::read_members(Clock::time_point deadline) {
@@ -338,9 +371,11 @@ std::expected<void, Failure> Client::read_members(Clock::time_point deadline) {
   if (revision == 0) return {};  // kept sessions are not safe without it
   revision_ = revision;
   session_scope_ = options_.session_scope(text_in(answer, "cluster_id"));
-  leader_known_ = std::ranges::any_of(members, [](const Json& member) {
-    return member.contains("leader") && member["leader"] == true;
-  });
+  for (const Json& member : members) {
+    if (!member.contains("leader") || member["leader"] != true) continue;
+    leader_known_ = true;
+    leader_ = text_in(member, "http_address");
+  }
   return {};
 }
 

@@ -27,6 +27,9 @@ struct ClientOptions {
   std::vector<std::string> endpoints{};  // host:port, at least one
   Security security{};
   Duration timeout{};  // for a request with all its attempts
+  // The timeout does not count the time that the link needs or that a session takes to open. A
+  // request that takes many syncs may exceed it while its server lives.
+  bool stretches = false;
   // Returns the ID under which sessions of a cluster are left to later processes. If it is empty,
   // sessions are not shared, and writes do not ask for the cluster's ID and members first.
   std::function<std::string(const std::string& cluster_id)> session_scope{};
@@ -71,6 +74,10 @@ class Client {
 
   std::expected<HttpReplyIn, Failure> send_until(HttpRequestOut request,
                                                  Clock::time_point deadline);
+  // Returns the timeouts for the first of the remaining `endpoints`, and adds the parameter `wait`
+  // to a request that has one.
+  HttpTimeouts plan_attempt(const std::string& endpoint, HttpRequestOut& request, Duration left,
+                            std::size_t endpoints);
   // Tries each endpoint once, until one gives a final answer. Returns nullopt if none does.
   std::optional<std::expected<HttpReplyIn, Failure>> try_all(const HttpRequestOut& request,
                                                              Tries& tries);
@@ -88,10 +95,10 @@ class Client {
   void close_session();
   // Returns a function that checks whether the endpoint still answers.
   std::function<bool()> liveness_check(const std::string& endpoint, const std::stop_token& stop);
-  // Returns a function that ends an attempt after its share of the time, unless the endpoint is
-  // ready.
-  std::function<bool()> readiness_check(const std::string& endpoint, const std::stop_token& stop,
-                                        Duration share);
+  // Returns a function that ends an attempt after its share of `all` the time that is left. The
+  // time for the link is added, and a write gets further shares while its endpoint is ready.
+  std::function<bool()> share_check(const std::string& endpoint, const HttpRequestOut& request,
+                                    Duration share, Duration all);
   void move_to_front(const std::string& endpoint);
   std::expected<HttpReplyIn, NoReply> exchange(HttpSender& sender, const std::string& endpoint,
                                                const HttpRequestOut& request,
@@ -108,6 +115,7 @@ class Client {
   // The cluster's state, as read_status() found it.
   std::string session_scope_;  // see ClientOptions::session_scope
   bool leader_known_ = false;
+  std::string leader_;          // its endpoint, until a large write was sent there
   std::uint64_t revision_ = 0;  // the newest revision in any reply
   std::optional<WriteSession> session_;
   bool changed_something_ = false;  // whether the last write in the session changed data

@@ -36,6 +36,22 @@ void initialise_curl() {
 
 }  // namespace
 
+// How long a body has been travelling.
+class BodyProgress {
+ public:
+  void note(curl_off_t bytes) {
+    if (bytes <= bytes_) return;
+    last_ = Clock::now();
+    if (std::exchange(bytes_, bytes) == 0) first_ = last_;
+  }
+  Duration time() const { return std::chrono::duration_cast<Duration>(last_ - first_); }
+
+ private:
+  curl_off_t bytes_ = 0;
+  Clock::time_point first_;
+  Clock::time_point last_;
+};
+
 // One request on a libcurl handle, from its preparation to its result. Collects the reply while it
 // arrives.
 struct HttpTransfer {
@@ -68,6 +84,8 @@ struct HttpTransfer {
   HeaderList headers{};
   HeaderList resolved{};
   std::optional<std::string> host_name{};
+  BodyProgress upload{};
+  BodyProgress download{};
 };
 
 namespace {
@@ -135,12 +153,13 @@ long milliseconds(Duration duration) {
   return std::max<long>(1, std::chrono::ceil<std::chrono::milliseconds>(duration).count());
 }
 
-// curl calls this function or the next about once a second, and aborts the transfer unless it
+// curl calls this function or the next at least once a second, and aborts the transfer unless it
 // returns zero.
-int check_worth(void* target, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-  const auto& transfer = *static_cast<const HttpTransfer*>(target);
-  if (transfer.request.stop.stop_requested()) return 1;
-  return !transfer.timeouts.worth_waiting || transfer.timeouts.worth_waiting() ? 0 : 1;
+int note_progress(void* target, curl_off_t, curl_off_t received, curl_off_t, curl_off_t sent) {
+  auto& transfer = *static_cast<HttpTransfer*>(target);
+  transfer.upload.note(sent);
+  transfer.download.note(received);
+  return transfer.request.stop.stop_requested() ? 1 : 0;
 }
 
 int check_silence(void* target, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
@@ -153,12 +172,9 @@ int check_silence(void* target, curl_off_t, curl_off_t, curl_off_t, curl_off_t) 
 void set_timeouts(CURL* curl, HttpTransfer& transfer) {
   curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, milliseconds(transfer.timeouts.connect));
   const bool streamed = static_cast<bool>(transfer.request.take_body);
-  if (!streamed) {
-    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, milliseconds(transfer.timeouts.whole));
-    if (!transfer.timeouts.worth_waiting && !transfer.request.stop.stop_possible()) return;
-  }
+  if (!streamed) curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, milliseconds(transfer.timeouts.whole));
   curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
-  curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, streamed ? check_silence : check_worth);
+  curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, streamed ? check_silence : note_progress);
   curl_easy_setopt(curl, CURLOPT_XFERINFODATA, &transfer);
 }
 
@@ -320,6 +336,35 @@ HttpTimeouts left_of(HttpTimeouts timeouts, Clock::time_point began) {
   return timeouts;
 }
 
+void measure_link(const HttpTransfer& transfer, LinkTimes& times) {
+  // A longer handshake has probably lost a packet.
+  constexpr Duration kLongestRoundTrip = 500ms;
+  long connections = 0;
+  curl_off_t connected_us = 0;
+  curl_easy_getinfo(transfer.curl, CURLINFO_NUM_CONNECTS, &connections);
+  curl_easy_getinfo(transfer.curl, CURLINFO_CONNECT_TIME_T, &connected_us);
+  if (connections > 0 && connected_us > 0)
+    times.round_trip = std::min(Duration(connected_us), kLongestRoundTrip);
+  times.travel = transfer.upload.time() + transfer.download.time();
+}
+
+// Does what curl_easy_perform() does, which could give up only once a second. Requires: the
+// transfer is the only one of `multi`.
+CURLcode run_to_end(CURLM* multi, const HttpTransfer& transfer, LinkTimes& times) {
+  const HttpTimeouts& timeouts = transfer.timeouts;
+  const auto interval_ms = static_cast<int>(milliseconds(timeouts.check_interval));
+  // The check may take a while, so there is one more look for the reply after it has failed.
+  for (bool waits = true;;) {
+    int count = 0;
+    if (curl_multi_perform(multi, &count) != CURLM_OK) return CURLE_OUT_OF_MEMORY;
+    measure_link(transfer, times);
+    if (const CURLMsg* done = curl_multi_info_read(multi, &count)) return done->data.result;
+    if (!waits) return CURLE_ABORTED_BY_CALLBACK;
+    waits = !timeouts.worth_waiting || timeouts.worth_waiting();
+    if (waits) curl_multi_poll(multi, nullptr, 0, interval_ms, nullptr);
+  }
+}
+
 }  // namespace
 
 std::string in_one_unit(Duration duration) {
@@ -401,17 +446,20 @@ std::expected<HttpReplyIn, NoReply> HttpTransfer::finish(CURLcode result) {
 HttpSender::HttpSender(Security security) : security_(std::move(security)) {
   initialise_curl();
   curl_ = curl_easy_init();
-  ANCHOR_ASSERT(curl_ != nullptr);  // out of memory
+  multi_ = curl_multi_init();
+  ANCHOR_ASSERT(curl_ != nullptr && multi_ != nullptr);  // out of memory
 }
 
 HttpSender::~HttpSender() {
   curl_easy_cleanup(curl_);
+  curl_multi_cleanup(multi_);
 }
 
 std::expected<HttpReplyIn, NoReply> HttpSender::exchange(const std::string& endpoint,
                                                          const HttpRequestOut& request,
                                                          const HttpTimeouts& timeouts) {
   const auto began = Clock::now();
+  link_times_.travel = {};
   io::IpAddresses addresses;
   if (const auto host = name_to_look_up(endpoint)) {
     const auto found =
@@ -430,7 +478,8 @@ std::expected<HttpReplyIn, NoReply> HttpSender::exchange(const std::string& endp
     earliest_change = Clock::now() + std::chrono::milliseconds(500);
     ++first;
     curl_easy_cleanup(std::exchange(curl_, curl_easy_init()));
-    ANCHOR_ASSERT(curl_ != nullptr);  // out of memory
+    curl_multi_cleanup(std::exchange(multi_, curl_multi_init()));
+    ANCHOR_ASSERT(curl_ != nullptr && multi_ != nullptr);  // out of memory
   }
   return reply;
 }
@@ -439,9 +488,13 @@ std::expected<HttpReplyIn, NoReply> HttpSender::perform(const std::string& endpo
                                                         const io::IpAddresses& addresses,
                                                         const HttpRequestOut& request,
                                                         HttpTimeouts timeouts) {
-  curl_easy_reset(curl_);  // keeps connections
+  curl_easy_reset(curl_);
   HttpTransfer transfer(curl_, security_, endpoint, addresses, request, std::move(timeouts));
-  return transfer.finish(curl_easy_perform(curl_));
+  const CURLMcode added = curl_multi_add_handle(multi_, curl_);
+  ANCHOR_ASSERT(added == CURLM_OK);
+  const CURLcode result = run_to_end(multi_, transfer, link_times_);
+  curl_multi_remove_handle(multi_, curl_);
+  return transfer.finish(result);
 }
 
 // Must not move, because libcurl writes into it.

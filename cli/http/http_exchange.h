@@ -67,6 +67,8 @@ struct HttpRequestOut {
   std::function<bool(std::string_view)> take_body{};
   // Called before take_body with the size of the body, if the reply states it.
   std::function<void(std::uint64_t)> expect_bytes{};
+  // Whether the answer may wait for many syncs, as that to a change of the members or the leader.
+  bool takes_many_syncs = false;
   // Ends the request within about a second.
   std::stop_token stop{};
 
@@ -104,8 +106,16 @@ std::optional<NoReply> tls_required(int status, std::string_view body);
 struct HttpTimeouts {
   Duration connect{};
   Duration whole{};  // until the reply is complete; for a stream, until it begins
-  // Called about once a second while waiting for the reply. Returns false to give up. May be empty.
+  // HttpSender calls this while it waits, at least at this interval. Returns false to give up. May
+  // be empty.
   std::function<bool()> worth_waiting{};
+  Duration check_interval = 1s;
+};
+
+// What a request has shown about its link so far.
+struct LinkTimes {
+  Duration round_trip{};  // the time of the last TCP handshake, perhaps of an earlier request
+  Duration travel{};      // from the first to the last bytes of each body
 };
 
 // Sends requests with libcurl, one at a time. The connection is reused for the next request, except
@@ -122,6 +132,8 @@ class HttpSender {
   std::expected<HttpReplyIn, NoReply> exchange(const std::string& endpoint,
                                                const HttpRequestOut& request,
                                                const HttpTimeouts& timeouts);
+  // Returns the times of the current or the last request.
+  const LinkTimes& link_times() const { return link_times_; }
 
  private:
   // For an endpoint whose name has several addresses.
@@ -135,7 +147,9 @@ class HttpSender {
                                               const HttpRequestOut& request, HttpTimeouts timeouts);
 
   const Security security_;
-  void* curl_;                                 // CURL*; libcurl defines CURL as void
+  void* curl_;   // CURL*; libcurl defines CURL as void
+  void* multi_;  // CURLM*, which owns the connections
+  LinkTimes link_times_;
   std::map<std::string, Rotation> rotations_;  // by endpoint
 };
 

@@ -15,6 +15,7 @@ namespace {
 
 ClientOptions with_timeout(ClientOptions options, Duration timeout) {
   options.timeout = timeout;
+  options.stretches = false;
   return options;
 }
 

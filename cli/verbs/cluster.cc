@@ -93,8 +93,8 @@ std::optional<monitor::Timing> timing_of(const NodeView& view) {
   return status ? status->timing : std::nullopt;
 }
 
-Cell wait_field(const NodeView& view, std::uint64_t monitor::Timing::* milliseconds) {
-  const auto timing = timing_of(view);
+Cell wait_field(const std::optional<monitor::Timing>& timing,
+                std::uint64_t monitor::Timing::* milliseconds) {
   return {.text = timing ? monitor::latency((*timing).*milliseconds * 1000) : "-", .right = true};
 }
 
@@ -105,6 +105,7 @@ bool waits_longer(const NodeView& view) {
 }
 
 std::vector<Cell> node_row(const NodeView& view) {
+  const auto timing = timing_of(view);
   Cell role = field(view, "role", false);
   if (!view.status) {
     role = {"unreachable", Color::kRed};
@@ -129,8 +130,8 @@ std::vector<Cell> node_row(const NodeView& view) {
           version_field(view),
           size_field(view, "store_bytes"),
           size_field(view, "stored_bytes"),
-          wait_field(view, &monitor::Timing::election_timeout_ms),
-          wait_field(view, &monitor::Timing::vote_wait_ms)};
+          wait_field(timing, &monitor::Timing::election_timeout_ms),
+          wait_field(timing, &monitor::Timing::vote_wait_ms)};
 }
 
 bool has_compressed_values(const NodeView& view) {

@@ -237,8 +237,9 @@ void CommandLine::declare_global_flags() {
               });
   }
   flags.choice("-o,--output", "table|json|raw", "output format (default table)", format_);
-  flags.duration("--timeout", "maximum time for a request, with all retries (default 5s)",
-                 {.least = 1ms}, global_.timeout);
+  flags.duration("--timeout",
+                 "maximum time for a request, with all retries (default 5s, more on slow links)",
+                 {.least = 1ms}, timeout_);
   flags.flag("--no-color", "print no colours, even on a terminal", global_.no_color);
   flags.flag("-q,--quiet", "no hints, notes or progress on standard error", global_.quiet);
   flags.flag("--debug",
@@ -298,6 +299,8 @@ std::expected<GlobalOptions, NoVerb> CommandLine::global_options(const Verb& ver
   }
   if (format_ == "json") global_.format = OutputFormat::kJson;
   if (format_ == "raw") global_.format = OutputFormat::kRaw;
+  global_.default_timeout = !timeout_;
+  if (timeout_) global_.timeout = *timeout_;
   return global_;
 }
 

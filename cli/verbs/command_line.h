@@ -68,6 +68,7 @@ class CommandLine {
   Arguments global_arguments_{*app_};
   GlobalOptions global_{};
   std::string format_ = "table";
+  std::optional<Duration> timeout_;
 };
 
 }  // namespace anchor::cli

@@ -396,6 +396,7 @@ ExitCode DemoVerb::run(const Context& context) const {
   GlobalOptions options = context.options;
   options.endpoints = cluster->endpoints();
   options.timeout = 1s;
+  options.default_timeout = false;
   options.security = {};  // TLS options and credentials are meant for another cluster
   Client client(client_options(options, context.console));
   std::optional<Leadership> known;  // nullopt until all servers have been ready

@@ -65,7 +65,8 @@ ExitCode make_change(const Change& change, const Context& context) {
   const auto reply = context.client.send({.method = io::HttpMethod::kPost,
                                           .target = change.target,
                                           .headers = {"Content-Type: application/json"},
-                                          .body = as_bytes(body)});
+                                          .body = as_bytes(body),
+                                          .takes_many_syncs = true});
   if (!reply) return report(reply.error(), context);
   const auto answer = json_of(*reply);
   if (!answer) return report(answer.error(), context);

@@ -1,6 +1,7 @@
 #include "cli/verbs/upload.h"
 
 #include <algorithm>
+#include <condition_variable>
 #include <map>
 #include <mutex>
 #include <span>
@@ -29,6 +30,39 @@ struct PlannedKey {
   const kv::Item* item;
   KeyOutcome* outcome;  // set when the plan has been carried out
   KeyOutcome plan = KeyOutcome::kCreated;
+};
+
+// Limits the bytes that the workers have in flight to what the links carry in two to three seconds.
+// Over a thin link, their transactions would otherwise all time out together. Thread-safe.
+class UploadWindow {
+ public:
+  // Waits for room, and returns the result of `write`.
+  template <typename Write>
+  auto pass(std::size_t bytes, const Write& write) {
+    std::unique_lock lock(mutex_);
+    freed_.wait(lock, [&] { return bytes_ == 0 || bytes_ + bytes <= limit_bytes_; });
+    bytes_ += bytes;
+    lock.unlock();
+    const auto began = std::chrono::steady_clock::now();
+    auto result = write();
+    const auto took = std::chrono::steady_clock::now() - began;
+    lock.lock();
+    if (took > 3s) {
+      limit_bytes_ = std::max(limit_bytes_ / 2, kTransactionBytes);
+    } else if (took < 2200ms && limit_bytes_ < 3 * bytes_) {
+      // The limit doubles in each round of quick writes, and otherwise gains one transaction.
+      limit_bytes_ += took < 1s ? bytes : bytes * kTransactionBytes / limit_bytes_;
+    }
+    bytes_ -= bytes;
+    freed_.notify_all();
+    return result;
+  }
+
+ private:
+  std::mutex mutex_;
+  std::condition_variable freed_;
+  std::size_t bytes_ = 0;
+  std::size_t limit_bytes_ = kTransactionBytes;
 };
 
 // The state that the workers share. Thread-safe.
@@ -69,6 +103,7 @@ class UploadQueue {
   }
   // Requires: all workers have ended.
   Uploaded& result() { return result_; }
+  UploadWindow& window() { return window_; }
 
   // Call before the workers start.
   void read_existing_leases(Client& client) {
@@ -120,6 +155,7 @@ class UploadQueue {
   std::size_t taken_ = 0;
   ProgressBar bar_;
   Uploaded result_;
+  UploadWindow window_;
   std::map<kv::LeaseId, Granted> leases_;
   std::map<std::uint64_t, std::uint64_t> existing_ttls_ms_;
 };
@@ -157,7 +193,8 @@ class UploadWorker {
           if (auto planned = plan(task); !planned) return planned;
           compared = true;
         } else {
-          const auto written = write_batch(task);
+          const auto written = queue_.window().pass(
+              batch_bytes(task), [&] { return queue_.stopped() ? false : write_batch(task); });
           if (!written) return std::unexpected(written.error());
           compared = *written;
         }
@@ -216,6 +253,15 @@ class UploadWorker {
     const bool same = value && *value == item.copy_of_value() &&
                       queue_.same_ttl(item.lease(), number_in(stored, "lease"));
     return same ? KeyOutcome::kUnchanged : KeyOutcome::kChanged;
+  }
+
+  // Returns about how much write_batch() will send.
+  static std::size_t batch_bytes(std::span<const PlannedKey> task) {
+    std::size_t bytes = 0;
+    for (const PlannedKey& key : task.first(std::min(task.size(), kv::kTransactionOperations))) {
+      if (bytes < kTransactionBytes) bytes += key.item->key().size() + key.item->value_size();
+    }
+    return bytes;
   }
 
   // Such a value is too large for a transaction's JSON.

@@ -42,25 +42,76 @@ TEST(Client, ExitsSixIfNoEndpointIsReachable) {
   EXPECT_EQ(get(dead).code, ExitCode::kUnreachable);
 }
 
+// Reads one request, sends the parts with a pause after each, and closes the connection.
+class RawNode {
+ public:
+  explicit RawNode(std::vector<std::string> parts) {
+    address_.sin_family = AF_INET;
+    address_.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    socklen_t size = sizeof(address_);
+    auto* const place = reinterpret_cast<sockaddr*>(&address_);
+    EXPECT_EQ(::bind(listener_.number(), place, size), 0);
+    EXPECT_EQ(::listen(listener_.number(), 1), 0);
+    EXPECT_EQ(::getsockname(listener_.number(), place, &size), 0);
+    thread_ = std::jthread([this, parts = std::move(parts)] {
+      const Descriptor connection(::accept(listener_.number(), nullptr, nullptr));
+      std::array<char, 1024> request{};
+      static_cast<void>(::recv(connection.number(), request.data(), request.size(), 0));
+      for (const std::string& part : parts) {
+        if (::send(connection.number(), part.data(), part.size(), MSG_NOSIGNAL) < 0) return;
+        std::this_thread::sleep_for(100ms);
+      }
+    });
+  }
+  std::string endpoint() const { return "127.0.0.1:" + std::to_string(ntohs(address_.sin_port)); }
+
+ private:
+  const Descriptor listener_{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  sockaddr_in address_{};
+  std::jthread thread_;
+};
+
+// Returns whether a client gets an answer that travels for three seconds from its first endpoint.
+bool gets_slow_answer(Duration timeout, bool stretches, std::size_t endpoints) {
+  std::vector<std::string> parts(31, "v");
+  parts[0] = "HTTP/1.1 200 OK\r\nContent-Length: 30\r\n\r\n";
+  const RawNode node(parts);
+  ClientOptions options{.endpoints = {node.endpoint()}, .timeout = timeout, .stretches = stretches};
+  options.endpoints.resize(endpoints, dead_endpoint());
+  return Client(options).send({.target = "/kv/a"}).has_value();
+}
+
+TEST(Client, StaysWithNodeWhoseAnswerIsArriving) {
+  EXPECT_TRUE(gets_slow_answer(20s, false, 10));
+}
+
+TEST(Client, OnlyDefaultTimeoutStretchesWhileAnswerIsArriving) {
+  EXPECT_TRUE(gets_slow_answer(2s, true, 1));
+  EXPECT_FALSE(gets_slow_answer(2s, false, 1));
+}
+
 // A port for traffic between servers closes the connection on any HTTP request.
 TEST(Client, HintsAtHttpPortIfServerClosesConnection) {
-  const Descriptor listener(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof(address);
-  auto* const place = reinterpret_cast<sockaddr*>(&address);
-  ASSERT_EQ(::bind(listener.number(), place, size), 0);
-  ASSERT_EQ(::listen(listener.number(), 1), 0);
-  ASSERT_EQ(::getsockname(listener.number(), place, &size), 0);
-  const std::jthread closing([&] {
-    const Descriptor connection(::accept(listener.number(), nullptr, nullptr));
-    std::array<char, 1024> request{};
-    static_cast<void>(::recv(connection.number(), request.data(), request.size(), 0));
-  });
-  const CliResult result = get("127.0.0.1:" + std::to_string(ntohs(address.sin_port)));
+  const RawNode node({});
+  const CliResult result = get(node.endpoint());
   EXPECT_EQ(result.code, ExitCode::kUnreachable);
   EXPECT_TRUE(result.error.contains("without an answer; is this its HTTP port?")) << result.error;
+}
+
+TEST(Client, SendsLargeValueToLeaderIfThatIsAnEndpoint) {
+  FakeNode leader(put_done());
+  FakeNode follower(FakeNode::Server{[&](const io::HttpRequest& request) {
+    if (request.target != "/status") return put_done();
+    return response(200, R"({"leader_id":"n2","peers":[{"id":"n2","http_address":")" +
+                             leader.endpoint() + "\"}]}");
+  }});
+  const std::string both = follower.endpoint() + "," + leader.endpoint();
+  const std::string large(300'000, 'v');
+  EXPECT_EQ(put(both).code, ExitCode::kOk);
+  EXPECT_EQ(run_cli({"put", "a", large, "--endpoints", follower.endpoint()}).code, ExitCode::kOk);
+  EXPECT_TRUE(leader.requests().empty());
+  EXPECT_EQ(run_cli({"put", "a", large, "--endpoints", both}).code, ExitCode::kOk);
+  EXPECT_FALSE(leader.requests().empty());
 }
 
 TEST(Client, TriesNextEndpointIfOneIsDown) {
