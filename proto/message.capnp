@@ -147,6 +147,7 @@ struct Message {
       distanceUs @90 :UInt64;
       priority @91 :UInt32;
       rests @92 :Bool;
+      unreached @93 :UInt32;
     }
   }
 }

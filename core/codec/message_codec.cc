@@ -145,6 +145,7 @@ struct Writer {
     to.setSyncUs(to_us(pong.fitness.sync_time));
     to.setDistanceUs(to_us(pong.fitness.distance));
     to.setRests(pong.fitness.rests);
+    to.setUnreached(pong.fitness.unreached);
   }
   void operator()(const raft::ReadIndexRequest& request) {
     auto to = builder.initReadIndexRequest();
@@ -371,7 +372,8 @@ raft::Pong read_pong(Body::Pong::Reader from) {
                       .lag = duration_of(from.getLagUs()),
                       .sync_time = duration_of(from.getSyncUs()),
                       .distance = duration_of(from.getDistanceUs()),
-                      .rests = from.getRests()}};
+                      .rests = from.getRests(),
+                      .unreached = from.getUnreached()}};
 }
 
 Result<raft::MessageBody> read_body(Body::Reader body, const Bytes& buffer) {

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/raft/waits.h"
+
 namespace anchor {
 namespace {
 
@@ -19,6 +21,10 @@ std::map<raft::ServerId, std::string> listed(const raft::Raft& raft) {
 }
 
 }  // namespace
+
+Duration PeerBook::farewell(const raft::Raft& raft) const {
+  return farewell_ + raft::wait_for_change(raft.state());
+}
 
 bool PeerBook::reach(const raft::Raft& raft, const raft::Peer& peer, const std::string* said,
                      Instant now) {
@@ -39,7 +45,7 @@ bool PeerBook::reach(const raft::Raft& raft, const raft::Peer& peer, const std::
   // Maximum number of servers that no configuration lists.
   constexpr std::size_t kMost = 16;
   if (at == addresses_.end() && leaving_.size() >= kMost) return false;
-  leaving_[peer.id] = now + farewell_;
+  leaving_[peer.id] = now + farewell(raft);
   if (at != addresses_.end() && at->second == *said) return false;
   addresses_[peer.id] = *said;
   return true;
@@ -71,14 +77,14 @@ bool PeerBook::follow(const raft::Raft& raft, Instant now) {
   committed_ = raft.log().configuration_at(raft.commit_index()).index;
 
   std::map<raft::ServerId, std::string> wanted =
-      raft.state().removed ? not_told_removed() : with_leaving(listed(raft), now);
+      raft.state().removed ? not_told_removed() : with_leaving(listed(raft), now, farewell(raft));
   if (wanted == addresses_) return false;
   addresses_ = std::move(wanted);
   return true;
 }
 
 std::map<raft::ServerId, std::string> PeerBook::with_leaving(
-    std::map<raft::ServerId, std::string> wanted, Instant now) {
+    std::map<raft::ServerId, std::string> wanted, Instant now, Duration stay) {
   std::erase_if(found_, [&](const auto& each) {
     const auto listed = wanted.find(each.first);
     return listed == wanted.end() || listed->second != each.second.listed;
@@ -94,7 +100,7 @@ std::map<raft::ServerId, std::string> PeerBook::with_leaving(
       leaving_.erase(id);
       continue;
     }
-    const auto leaves = leaving_.try_emplace(id, now + farewell_).first;
+    const auto leaves = leaving_.try_emplace(id, now + stay).first;
     if (now < leaves->second) {
       wanted.emplace(id, address);
     } else {

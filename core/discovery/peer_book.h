@@ -45,8 +45,10 @@ class PeerBook {
  private:
   using Addresses = std::map<raft::ServerId, std::string>;
 
+  // Returns how long an unlisted server stays. Slow links and disks lengthen that time.
+  Duration farewell(const raft::Raft& raft) const;
   bool up_to_date(const raft::Raft& raft) const;
-  Addresses with_leaving(Addresses wanted, Instant now);
+  Addresses with_leaving(Addresses wanted, Instant now, Duration stay);
   Addresses not_told_removed();
 
   Duration farewell_;

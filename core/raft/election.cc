@@ -77,7 +77,8 @@ void handle_request_vote(State& state, Role& role, const Message& message,
 
 void become_follower(State& state, Role& role, Term term, std::optional<Peer> leader,
                      const std::string& reason) {
-  if (std::holds_alternative<Leader>(role)) {
+  if (const auto* former = std::get_if<Leader>(&role)) {
+    if (!former->transfer || !former->transfer->asked) note_deposed(state);
     state.output.events.push_back(LostLeadership{state.term(), reason});
     state.snapshots.request_compaction();  // the log is no longer kept for followers
   }

@@ -65,8 +65,9 @@ bool ping_if_due(State& state) {
   state.measurements.keep_only(configuration);
   if (!state.is_voter() || state.removed || state.trust.replaced()) return true;
   for (const Member& member : configuration.members) {
-    if (member.id != state.self.id && configuration.is_voter(member.id))
-      send_without_term(state, member.peer(), Ping{state.now});
+    if (member.id == state.self.id || !configuration.is_voter(member.id)) continue;
+    state.measurements.note_ping(member.id);
+    send_without_term(state, member.peer(), Ping{state.now});
   }
   return true;
 }
@@ -90,16 +91,19 @@ void handle_pong(State& state, const Role& role, const Message& message, const P
 
 Fitness own_fitness(const State& state) {
   const Measurements& measured = state.measurements;
-  const Duration distance = -quorum_value(state.configuration(), [&](const ServerId& id) {
+  const Duration distance = quorum_delay(state, [&](const ServerId& id) {
     if (id == state.self.id) return Duration();
     const bool answers = measured.fitness(id, state.now) != nullptr;
-    return answers ? -measured.link(id)->round_trip.peak(state.now) : -Fitness::kLongest;
+    return answers ? measured.link(id)->round_trip.peak(state.now) : Fitness::kLongest;
   });
+  const auto unreached = std::ranges::count_if(
+      state.configuration().voters, [&](const ServerId& id) { return measured.is_silent(id); });
   return {.priority = state.options.leader_priority,
           .lag = std::min(measured.lag(), Fitness::kLongest),
           .sync_time = state.writes.sync_time().peak(state.now),
           .distance = distance,
-          .rests = state.now < state.rest.until || state.trust.yielded()};
+          .rests = state.now < state.rest.until || state.trust.yielded(),
+          .unreached = static_cast<std::uint32_t>(unreached)};
 }
 
 }  // namespace anchor::raft

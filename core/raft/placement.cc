@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/raft/heartbeats.h"
 #include "core/raft/transfer.h"
 #include "core/raft/waits.h"
 
@@ -32,9 +33,10 @@ const Progress* best_of(const State& state, const Leader& leader, const Qualifie
   const auto rank = [&](const Progress& progress) {
     constexpr Duration kSameDistance = 10ms;
     const Fitness* said = fitness_of(state, progress);
-    const Fitness fitness = said != nullptr ? *said : Fitness();
-    return std::tuple(is_fit(state, progress, fitness), fitness.priority,
-                      -(fitness.distance / kSameDistance), progress.match);
+    const Fitness fitness =
+        said != nullptr ? *said : Fitness{.unreached = own_fitness(state).unreached};
+    return std::tuple(is_fit(state, progress, fitness), -std::int64_t{fitness.unreached},
+                      fitness.priority, -(fitness.distance / kSameDistance), progress.match);
   };
   const Progress* best = nullptr;
   for (const auto& [id, progress] : leader.followers) {
@@ -76,50 +78,92 @@ const Progress* successor_with_faster_disk(const State& state, const Leader& lea
 // --- A better server ----------------------------------------------------------------------------
 
 // Returns how much of the round trip may be a queue of this leader's own messages.
-Duration own_queue(const Progress& progress, Duration round_trip) {
+Duration possible_queue(const Progress& progress) {
   constexpr std::uint64_t kSlowLinkBytesPerMillisecond = 1000;
-  constexpr Duration kUsualQueue = 150ms;
-  constexpr Duration kLongestDistance = 400ms;
-  const Duration queue =
-      std::chrono::milliseconds(progress.bytes_in_flight() / kSlowLinkBytesPerMillisecond);
-  // A full link also holds entries back in the sender, so they take longer than heartbeats.
-  const bool may_be_full =
-      round_trip > kLongestDistance || progress.acknowledging.current() > round_trip * 5 / 4;
-  return may_be_full ? queue : std::min(queue, kUsualQueue);
+  return std::chrono::milliseconds(progress.bytes_in_flight() / kSlowLinkBytesPerMillisecond);
 }
 
-// Returns this leader's round trip to a quorum, without what its own messages may add: they would
-// delay any other leader too.
-Duration own_distance(const State& state, const Leader& leader) {
-  return -quorum_value(state.configuration(), [&](const ServerId& id) {
+// A full link also holds entries back in the sender, so they take longer than heartbeats and syncs
+// explain.
+bool seems_full(const State& state, const Progress& progress, Duration round_trip) {
+  constexpr Duration kLongestDistance = 400ms;
+  const Fitness* fitness = fitness_of(state, progress);
+  const Duration syncs = fitness != nullptr ? 2 * fitness->sync_time : Duration();
+  return round_trip > kLongestDistance ||
+         progress.acknowledging.current() > round_trip * 5 / 4 + syncs;
+}
+
+enum class Queues : std::uint8_t { kBeforeFullLinks, kBeforeAllLinks };
+
+// Returns this leader's round trip to a quorum, without the queues of its own messages that are
+// assumed: they would delay any other leader too.
+Duration own_distance(const State& state, const Leader& leader, Queues assumed) {
+  return quorum_delay(state, [&](const ServerId& id) {
     const Progress* progress = leader.follower(id);
     const Measurements::Link* link = state.measurements.link(id);
     if (progress == nullptr || link == nullptr) return Duration();
-    if (!progress->answers(state.now)) return -Fitness::kLongest;
+    if (!progress->answers(state.now)) return Fitness::kLongest;
     const Duration round_trip = link->round_trip.current();
-    return -std::max(link->shortest_round_trip.value_or(Duration()),
-                     round_trip - own_queue(*progress, round_trip));
+    if (assumed == Queues::kBeforeFullLinks && !seems_full(state, *progress, round_trip))
+      return round_trip;
+    return std::max(link->shortest_round_trip.value_or(Duration()),
+                    round_trip - possible_queue(*progress));
   });
 }
 
-struct Advantage {
-  std::string reason;
-  Transfer::Cause cause;
-};
+bool is_much_nearer(const Fitness& other, Duration distance) {
+  return distance > 2 * other.distance + 20ms;
+}
 
-// Returns why the fit voter with this id should lead; nullopt if it is not clearly better.
+enum class Advantage : std::uint8_t { kProcessor, kPriority, kDistance };
+
+// Returns why the fit voter that says this should lead; nullopt if it is not clearly better.
 std::optional<Advantage> advantage_of(const State& state, const Leader& leader,
-                                      const ServerId& id) {
+                                      const Fitness& other) {
   const Options& options = state.options;
-  const Fitness& other = *state.measurements.fitness(id, state.now);
   const Duration lag = state.measurements.lag();
   if (options.moves_for_speed && lag >= Measurements::kStarvedLag && lag > 3 * other.lag)
-    return Advantage{"this process is short of processor time", Transfer::Cause::kUnfit};
-  if (other.priority > options.leader_priority)
-    return Advantage{id.name() + " has a higher --leader-priority", Transfer::Cause::kOther};
+    return Advantage::kProcessor;
+  if (other.priority > options.leader_priority) return Advantage::kPriority;
   if (!options.moves_for_speed || other.priority < options.leader_priority) return std::nullopt;
-  if (own_distance(state, leader) <= 2 * other.distance + 20ms) return std::nullopt;
-  return Advantage{id.name() + " is much nearer to a quorum", Transfer::Cause::kUnfit};
+  if (!is_much_nearer(other, own_distance(state, leader, Queues::kBeforeFullLinks)))
+    return std::nullopt;
+  return Advantage::kDistance;
+}
+
+void move_to(State& state, Leader& leader, const Progress& rival, Advantage advantage) {
+  const std::string& name = rival.peer.id.name();
+  switch (advantage) {
+    case Advantage::kProcessor:
+      return start_transfer(state, leader, rival, Transfer::Cause::kUnfit,
+                            "this process is short of processor time");
+    case Advantage::kPriority:
+      return start_transfer(state, leader, rival, Transfer::Cause::kOther,
+                            name + " has a higher --leader-priority");
+    case Advantage::kDistance:
+      return start_transfer(state, leader, rival, Transfer::Cause::kUnfit,
+                            name + " is much nearer to a quorum");
+  }
+}
+
+// Returns the best voter that is fit, reaches as many voters as this leader, and was not tried
+// lately; null if there is none.
+const Progress* best_rival(const State& state, const Leader& leader) {
+  const std::uint32_t unreached = own_fitness(state).unreached;
+  return best_of(state, leader, [&](const Progress& each) {
+    const auto tried = state.tried_successors.find(each.peer.id);
+    if (tried != state.tried_successors.end() && state.now < tried->second.until) return false;
+    const Fitness* fitness = fitness_of(state, each);
+    return fitness != nullptr && is_fit(state, each, *fitness) && fitness->unreached <= unreached;
+  });
+}
+
+// Writes wait during a move. So moves that fail, or whose target then crashes, become rare.
+void note_tried(State& state, const ServerId& id) {
+  constexpr Duration kForgotten = std::chrono::hours(1);
+  std::erase_if(state.tried_successors,
+                [&](const auto& each) { return each.second.until + kForgotten < state.now; });
+  state.tried_successors.try_emplace(id, Rest{.next = 30s}).first->second.begin(state.now);
 }
 
 }  // namespace
@@ -140,17 +184,20 @@ const Progress* best_successor(const State& state, const Leader& leader) {
 
 void hand_over_if_unfit(State& state, Leader& leader) {
   if (leader.transfer || state.now < leader.next_transfer_attempt) return;
-  const bool wrong = state.needs_snapshot();
-  const bool stalled = !wrong && !leader.refused_as_outdated && state.disk_stalls();
-  if (!wrong && !leader.refused_as_outdated && !stalled) return;
-  const Progress* successor =
-      stalled ? successor_with_faster_disk(state, leader) : best_successor(state, leader);
-  if (successor == nullptr) return;
-  start_transfer(state, leader, *successor,
-                 stalled ? Transfer::Cause::kUnfit : Transfer::Cause::kOther,
-                 stalled ? "this server's disk is stalled"
-                 : wrong ? "this server's data differs from the majority's"
-                         : "a member refuses this server's process as outdated");
+  const auto yield_to = [&](const Progress* successor, Transfer::Cause cause, const char* reason) {
+    if (successor != nullptr) start_transfer(state, leader, *successor, cause, reason);
+  };
+  if (state.needs_snapshot()) {
+    yield_to(best_successor(state, leader), Transfer::Cause::kOther,
+             "this server's data differs from the majority's");
+  } else if (leader.refused_as_outdated) {
+    yield_to(best_successor(state, leader), Transfer::Cause::kOther,
+             "a member refuses this server's process as outdated");
+  } else if (state.disk_stalls()) {
+    yield_to(successor_with_faster_disk(state, leader), Transfer::Cause::kUnfit,
+             "this server's disk is stalled");
+  }
+  if (!leader.transfer) return;
   leader.next_transfer_attempt = leader.transfer->deadline + 3 * state.timeout;
   if (std::exchange(leader.refused_as_outdated, false)) state.trust.mark_yielded();
 }
@@ -158,19 +205,47 @@ void hand_over_if_unfit(State& state, Leader& leader) {
 void hand_over_if_outdone(State& state, Leader& leader) {
   constexpr int kPatience = 20;
   if (leader.transfer || state.now < leader.stays_until) return;
-  const Progress* rival = best_of(state, leader, [&](const Progress& each) {
-    const Fitness* fitness = fitness_of(state, each);
-    return fitness != nullptr && is_fit(state, each, *fitness);
-  });
-  const auto advantage =
-      rival != nullptr ? advantage_of(state, leader, rival->peer.id) : std::nullopt;
+  const Progress* rival = best_rival(state, leader);
+  const Fitness* fitness = rival != nullptr ? fitness_of(state, *rival) : nullptr;
+  const auto advantage = fitness != nullptr ? advantage_of(state, leader, *fitness) : std::nullopt;
   leader.outdone = advantage ? leader.outdone + 1 : std::max(leader.outdone - 1, 0);
-  if (leader.outdone < kPatience) return;
-  // Writes wait during a transfer, so attempts that fail become rare.
-  constexpr int kMostDoublings = 8;
+  if (leader.outdone <= 1) leader.distance_in_doubt = false;
+  if (advantage == Advantage::kDistance &&
+      !is_much_nearer(*fitness, own_distance(state, leader, Queues::kBeforeAllLinks)))
+    leader.distance_in_doubt = true;
+  if (!advantage || leader.outdone < kPatience) return;
   leader.outdone = 0;
-  leader.stays_until = state.now + 30s * (1 << std::min(leader.moves_tried++, kMostDoublings));
-  start_transfer(state, leader, *rival, advantage->cause, advantage->reason);
+  note_tried(state, rival->peer.id);
+  if (advantage != Advantage::kDistance || !leader.distance_in_doubt)
+    return move_to(state, leader, *rival, *advantage);
+  leader.transfer =
+      Transfer{.target = rival->peer.id,
+               .deadline = state.now + std::min(2 * (rival->timeout + commit_time(state, leader)),
+                                                kLongestTimeout),
+               .is_trial = true};
+}
+
+void advance_trial(State& state, Leader& leader) {
+  // The last answers release clients, whose next writes are forwarded over the same links.
+  constexpr Duration kSettling = 100ms;
+  Transfer& trial = *leader.transfer;
+  const Progress* rival = leader.follower(trial.target);
+  const Fitness* fitness = rival != nullptr ? fitness_of(state, *rival) : nullptr;
+  if (fitness == nullptr || state.now >= trial.deadline) return leader.transfer.reset();
+  if (!trial.drained && state.commit_index == state.log.last().index) trial.drained = state.now;
+  const Instant answered_round = quorum_value(state.configuration(), [&](const ServerId& id) {
+    return id == state.self.id ? state.now : leader.followers.at(id).led_at;
+  });
+  if (!trial.drained || answered_round < *trial.drained + kSettling) return;
+  leader.transfer.reset();
+  if (is_much_nearer(*fitness, state.now - answered_round))
+    move_to(state, leader, *rival, Advantage::kDistance);
+}
+
+void note_deposed(State& state) {
+  const std::optional<Instant> before = std::exchange(state.deposed, state.now);
+  if (state.options.leader_priority > 0 && before && state.now - *before < state.rest.next)
+    state.rest.begin(state.now);
 }
 
 }  // namespace anchor::raft

@@ -24,5 +24,12 @@ void hand_over_if_unfit(State& state, Leader& leader);
 // Starts a transfer if another voter has been clearly better for about twenty calls: this process
 // is starved, has a lower priority, or is far from the rest. Call with each round of pings.
 void hand_over_if_outdone(State& state, Leader& leader);
+// A leader's own entries may queue before its links, which looks like distance. If they could
+// explain the round trip, the move begins as a trial: proposals wait until a round has crossed the
+// empty links. This function then ends the trial, or turns it into a transfer. Requires: a trial.
+void advance_trial(State& state, Leader& leader);
+// Call when this leader steps down without a transfer. A preferred server to which that happens
+// repeatedly rests, or its priority would bring it back each time.
+void note_deposed(State& state);
 
 }  // namespace anchor::raft

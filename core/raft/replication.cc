@@ -27,21 +27,12 @@ Index durable_match(const State& state, const Follower& follower) {
 }
 
 void accept(State& state, const Follower& follower, Index match, Round round, WriteId after = {}) {
-  const Duration promise = record_promise(state);
-  const Index wanted = state.needs_snapshot() ? state.needed_snapshot_index() : Index();
-  std::optional<bool> end_unknown;
-  if (state.start.log_end_unknown) end_unknown = state.hard_state.log_end_unknown;
-  state.send(*follower.leader,
-             AppendAccepted{.match_index = match,
-                            .round = round,
-                            .promise = promise,
-                            .sent = state.now,
-                            .snapshot_wanted = wanted,
-                            .short_of_disk = state.shortage.of_disk(),
-                            .short_of_memory = state.shortage.of_memory(),
-                            .log_end_unknown = end_unknown,
-                            .applies_late = state.shortage.of_time()},
-             after);
+  AppendAccepted reply = acceptance(state, match);
+  reply.round = round;
+  reply.promise = record_promise(state);
+  reply.sent = state.now;
+  if (state.needs_snapshot()) reply.snapshot_wanted = state.needed_snapshot_index();
+  state.send(*follower.leader, reply, after);
 }
 
 void reject(State& state, const Follower& follower, const AppendEntries& request) {
@@ -69,6 +60,17 @@ void append_new(State& state, const std::vector<Entry>& entries) {
 }  // namespace
 
 // --- The follower -------------------------------------------------------------------------------
+
+AppendAccepted acceptance(const State& state, Index match) {
+  std::optional<bool> end_unknown;
+  if (state.start.log_end_unknown) end_unknown = state.hard_state.log_end_unknown;
+  return {.match_index = match,
+          .round = {},
+          .short_of_disk = state.shortage.of_disk(),
+          .short_of_memory = state.shortage.of_memory(),
+          .log_end_unknown = end_unknown,
+          .applies_late = state.shortage.of_time()};
+}
 
 bool contradicts(const State& state, const Follower& follower, LogPosition position) {
   const Index settled =

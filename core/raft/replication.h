@@ -11,6 +11,9 @@ namespace anchor::raft {
 // Handles AppendEntries from the leader that `follower` follows: removes conflicting entries,
 // appends new ones, learns the commit index, and answers.
 void handle_append_entries(State& state, Follower& follower, const AppendEntries& request);
+// Returns an acknowledgement of the log up to `match`, with this server's shortages and repair. It
+// answers no round, and promises nothing.
+AppendAccepted acceptance(const State& state, Index match);
 
 // Returns whether an entry at `position` conflicts with one that this server must not replace: an
 // entry known to match this leader's log, a committed entry, or the bootstrap configuration. A

@@ -134,6 +134,9 @@ void fill_gap(const State& state, SendSnapshot& sending, const SnapshotAccepted&
   sending.gap = kFilled;
   sending.sent_bytes = sending.acknowledged_bytes;
   set_window(state, sending, sending.window_bytes / 2);
+  // What was carried before the gap would widen the window again with the next answer.
+  sending.measured_from = state.now;
+  sending.measured_bytes = sending.acknowledged_bytes;
 }
 
 void send_chunk(State& state, Leader& leader, Progress& progress, SendSnapshot& sending) {
@@ -192,14 +195,7 @@ void release_log(State& state, Progress& progress) {
 
 // Tells the leader how far this server's log is committed and durable.
 void acknowledge_committed(State& state, const Peer& leader) {
-  std::optional<bool> end_unknown;
-  if (state.start.log_end_unknown) end_unknown = state.hard_state.log_end_unknown;
-  state.send(leader,
-             AppendAccepted{.match_index = std::min(state.commit_index, state.log.durable_index()),
-                            .round = {},
-                            .short_of_disk = state.shortage.of_disk(),
-                            .short_of_memory = state.shortage.of_memory(),
-                            .log_end_unknown = end_unknown});
+  state.send(leader, acceptance(state, std::min(state.commit_index, state.log.durable_index())));
 }
 
 // Returns whether this server needs a snapshot at `position`.

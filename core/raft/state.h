@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <set>
 #include <variant>
@@ -36,8 +37,15 @@ struct Promise {
   Instant until{};
 };
 
-// A server that has handed leadership over is not chosen again before `until` (placement.h).
+// A time in which a server is not chosen as the leader. Each is twice as long as the last
+// (placement.h).
 struct Rest {
+  // Has no effect during a rest.
+  void begin(Instant now) {
+    constexpr Duration kLongest = std::chrono::days(30);
+    if (now >= until) *this = {.until = now + next, .next = std::min(2 * next, kLongest)};
+  }
+
   Instant until{};
   Duration next = std::chrono::minutes(10);
 };
@@ -77,6 +85,10 @@ struct State {
   // The number of terms that this server has entered since it last knew a leader.
   std::uint64_t terms_without_leader = 0;
   Rest rest{};
+  // When this server has last lost its leadership without handing it over.
+  std::optional<Instant> deposed{};
+  // The servers to which this one has tried to move its leadership of its own accord.
+  std::map<ServerId, Rest> tried_successors;
 
   // For faults that the paper excludes. Without such faults, these decide nothing.
   Mending mending;
@@ -194,6 +206,10 @@ struct Transfer {
   Cause cause = Cause::kOther;
   // TimeoutNow was sent.
   bool asked = false;
+  // The leader only holds proposals back, to measure its distance without them (placement.h).
+  bool is_trial = false;
+  // When the trial's last entries were committed.
+  std::optional<Instant> drained{};
 };
 
 struct Leader {
@@ -244,11 +260,12 @@ struct Leader {
   bool refused_as_outdated = false;
   // When an unfit leader may next try to transfer its leadership.
   Instant next_transfer_attempt{};
-  // No move for priority or speed begins before then, after an operator's choice or a failed move.
+  // No move for priority or speed begins before then, after an operator's choice.
   Instant stays_until{};
-  int moves_tried = 0;
   // In how many more rounds of pings a better voter was found than was not.
   int outdone = 0;
+  // In one of those rounds, the leader's own entries could explain its distance.
+  bool distance_in_doubt = false;
   // When to update the member records next.
   Instant member_records_due{};
 };

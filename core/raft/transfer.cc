@@ -10,13 +10,10 @@ namespace anchor::raft {
 namespace {
 
 void begin_rest(State& state, Transfer::Cause cause) {
-  constexpr Duration kLongestRest = std::chrono::days(30);
   Rest& rest = state.rest;
   if (cause == Transfer::Cause::kSentAway)
     rest.until = std::max(rest.until, state.now + kOperatorsChoiceLasts);
-  // A second attempt at the same transfer does not count again.
-  if (cause != Transfer::Cause::kUnfit || state.now < rest.until) return;
-  rest = {.until = state.now + rest.next, .next = std::min(2 * rest.next, kLongestRest)};
+  if (cause == Transfer::Cause::kUnfit) rest.begin(state.now);
 }
 
 }  // namespace
@@ -24,7 +21,9 @@ void begin_rest(State& state, Transfer::Cause cause) {
 std::expected<ServerId, AdminRefused> request_transfer(State& state, Leader& leader,
                                                        const std::optional<ServerId>& target,
                                                        const std::string& reason) {
+  if (leader.transfer && leader.transfer->is_trial) leader.transfer.reset();
   if (leader.transfer) {
+    if (target == leader.transfer->target) leader.transfer->cause = Transfer::Cause::kChosen;
     if (!target || *target == leader.transfer->target) return leader.transfer->target;
     return refused(AdminRefusal::kChangeInProgress,
                    "leadership is being handed over to " + leader.transfer->target.name());
@@ -71,7 +70,8 @@ void start_transfer(State& state, Leader& leader, const Progress& to, Transfer::
 }
 
 void advance_transfer(State& state, Leader& leader) {
-  if (!leader.transfer) return;
+  if (leader.transfer && leader.transfer->is_trial) advance_trial(state, leader);
+  if (!leader.transfer || leader.transfer->is_trial) return;
   Transfer& transfer = *leader.transfer;
   const Progress* target = leader.follower(transfer.target);
   if (state.now >= transfer.deadline || target == nullptr) {

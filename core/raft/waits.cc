@@ -5,12 +5,6 @@
 namespace anchor::raft {
 namespace {
 
-// Returns the longest delay within the fastest quorum.
-template <typename DelayOf>
-Duration quorum_delay(const State& state, const DelayOf& delay_of) {
-  return -quorum_value(state.configuration(), [&](const ServerId& id) { return -delay_of(id); });
-}
-
 Duration stretched(Duration patience, Duration timeout, const Options& options) {
   if (timeout == options.election_timeout) return patience;
   return patience * timeout.count() / options.election_timeout.count();
@@ -55,8 +49,16 @@ Duration wait_for_votes(const State& state) {
     const Fitness* fitness = state.measurements.fitness(id, state.now);
     return fitness == nullptr ? own_sync : fitness->sync_time;
   });
-  const Duration vote = std::max(state.writes.hard_state_time(), DiskWrites::kSyncsOfVote * sync);
+  const Duration vote =
+      std::max(state.writes.hard_state_time(state.now), DiskWrites::kSyncsOfVote * sync);
   return std::min(2 * vote, kLongestDiskWait);
+}
+
+// The successor stores its vote, then the voters store theirs, and each may wait behind entries.
+Duration wait_for_change(const State& state) {
+  const Duration votes = wait_for_votes(state);
+  const Duration for_links = 2 * (state.timeout - state.options.election_timeout);
+  return for_links + (votes > state.options.election_timeout ? 3 * votes : Duration());
 }
 
 Duration commit_time(const State& state, const Leader& leader) {

@@ -16,6 +16,12 @@ namespace anchor::raft {
 inline constexpr Duration kLongestTimeout = 5s;
 inline constexpr Duration kLongestDiskWait = 20s;
 
+// Returns the longest delay within the fastest quorum.
+template <typename DelayOf>
+Duration quorum_delay(const State& state, const DelayOf& delay_of) {
+  return -quorum_value(state.configuration(), [&](const ServerId& id) { return -delay_of(id); });
+}
+
 // Returns the election timeout for a link with this round trip.
 Duration timeout_for(const Options& options, Duration round_trip);
 // Returns the election timeout for a follower whose leader asks for `wanted`.
@@ -32,6 +38,9 @@ Instant campaign_due(const State& state, Duration patience);
 Instant election_given_up(const State& state, Duration patience);
 // Returns how long to allow for the other voters' writes of their hard state.
 Duration wait_for_votes(const State& state);
+// Returns what slow links and disks may add to a transfer or a change of the members; zero if both
+// are fast.
+Duration wait_for_change(const State& state);
 
 // Returns how long a quorum has recently needed to store this leader's entries.
 Duration commit_time(const State& state, const Leader& leader);

@@ -8,11 +8,6 @@
 namespace anchor {
 namespace {
 
-bool administers(const ClientRequests::Request& request) {
-  const auto* proposal = std::get_if<raft::Proposal>(&request.body);
-  return proposal != nullptr && std::holds_alternative<raft::AdminRequest>(*proposal);
-}
-
 bool writes(const ClientRequests::Request& request) {
   const auto* proposal = std::get_if<raft::Proposal>(&request.body);
   return proposal != nullptr && std::holds_alternative<raft::Command>(*proposal);
@@ -109,6 +104,7 @@ bool ClientRequests::add(const ReplicaState& replica, const ClientRequest& input
     (writes(request) ? unsent_writes_ : unsent_others_).push_back(input.id);
   }
   if (const auto* command = std::get_if<kv::Command>(&input.body)) {
+    window_.set_sync_time(replica.raft.state().writes.sync_time().peak(now));
     request.cost = kv::cost_of(replica.store, command->body, request.command_bytes());
     request.only_frees = request.cost.scans == 0
                              ? !kv::may_grow(command->body)
@@ -287,7 +283,7 @@ void ClientRequests::reply(RequestId id, Outcome&& outcome, Instant now) {
 void ClientRequests::refuse_waiting(Instant now) {
   for (const std::uint64_t id : requests_.ids()) {
     const Request& request = *requests_.find(id);
-    if (request.handed_over || administers(request)) continue;
+    if (request.handed_over || request.administers()) continue;
     reply(RequestId(id), NotApplied{Refusal::kStateDistrusted}, now);
   }
   locks_.distrust(now);

@@ -62,6 +62,10 @@ class ClientRequests {
     kv::SharedDictionary dictionary{};
     WriteWindow::Ticket ticket{};
 
+    bool administers() const {
+      const auto* proposal = std::get_if<raft::Proposal>(&body);
+      return proposal != nullptr && std::holds_alternative<raft::AdminRequest>(*proposal);
+    }
     std::size_t command_bytes() const {
       const auto* proposal = std::get_if<raft::Proposal>(&body);
       return proposal == nullptr ? 0 : raft::command_bytes(*proposal);

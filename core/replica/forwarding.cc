@@ -6,6 +6,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/hash.h"
+#include "core/raft/waits.h"
 
 namespace anchor {
 namespace {
@@ -65,12 +66,13 @@ bool LeaderContact::update(ReplicaState& replica, ClientRequests& requests) {
 
   const bool is_unreachable = leader_unreachable(replica);
   if (!std::exchange(was_unreachable_, is_unreachable) && is_unreachable) {
-    limit_waits(requests, given_up);
+    limit_waits(replica, requests, given_up);
   }
   if (leader == replica.leader && replica.raft.term() == term_) return false;
   // A deposed leader that can be reached may still answer.
   const bool dead = lost_leader_ && leader && leader != lost_leader_->leader;
-  limit_waits(requests, dead ? replica.now + replica.options.raft.heartbeat_interval : given_up);
+  limit_waits(replica, requests,
+              dead ? replica.now + replica.options.raft.heartbeat_interval : given_up);
   if (dead) lost_leader_.reset();
   replica.leader = leader;
   term_ = replica.raft.term();
@@ -107,8 +109,14 @@ bool LeaderContact::leader_unreachable(const ReplicaState& replica) const {
 }
 
 // Limits the wait for answers from a deposed or unreachable leader, which may still answer.
-void LeaderContact::limit_waits(ClientRequests& requests, Instant until) const {
-  for (const auto& [sequence, sent] : forwarded_) requests.expire_by(sent.id, until);
+void LeaderContact::limit_waits(const ReplicaState& replica, ClientRequests& requests,
+                                Instant until) const {
+  // A transfer is answered only after the election.
+  const Instant later = until + raft::wait_for_change(replica.raft.state());
+  for (const auto& [sequence, sent] : forwarded_) {
+    const ClientRequests::Request* request = requests.find(sent.id);
+    if (request != nullptr) requests.expire_by(sent.id, request->administers() ? later : until);
+  }
 }
 
 void LeaderContact::forward(ReplicaState& replica, ClientRequests& requests,

@@ -56,7 +56,7 @@ class LeaderContact {
   };
 
   bool leader_unreachable(const ReplicaState& replica) const;
-  void limit_waits(ClientRequests& requests, Instant until) const;
+  void limit_waits(const ReplicaState& replica, ClientRequests& requests, Instant until) const;
 
   // The term at the last update().
   raft::Term term_;

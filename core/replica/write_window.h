@@ -22,6 +22,9 @@ class WriteWindow {
     std::uint64_t backlog_bytes = 0;
   };
 
+  // Sets the time of a sync. A write waits for that whatever its size, so a smaller window does not
+  // help.
+  void set_sync_time(Duration time) { sync_time_ = time; }
   bool is_open() const { return !limit_bytes_ || bytes_ < *limit_bytes_; }
   // Returns how long a write of this size is likely to take; zero if there is no sign of a delay.
   Duration time_for(std::uint64_t bytes) const;
@@ -33,6 +36,10 @@ class WriteWindow {
   void cancel(Ticket& ticket);
 
  private:
+  // The window holds what gets through in this time.
+  Duration window_time() const;
+
+  Duration sync_time_{};
   std::uint64_t bytes_ = 0;
   std::optional<std::uint64_t> limit_bytes_;
   Instant last_slow_write_{};

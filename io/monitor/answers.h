@@ -37,14 +37,14 @@ struct Peer {
   std::optional<Replication> replication{};
 };
 
-// What a node has measured, and how long it waits because of that.
+// What a node has measured, and how long it waits because of that (core/raft/waits.h).
 struct Timing {
   std::uint64_t configured_timeout_ms = 0;
   std::uint64_t election_timeout_ms = 0;
   std::uint64_t vote_wait_ms = 0;
   std::uint64_t loop_lag_us = 0;
   bool starved = false;
-  std::uint64_t recent_elections = 0;
+  std::uint64_t recent_elections = 0;  // within kRecentElections
 };
 
 // Something that a node's log warns of, for as long as it lasts.

@@ -42,7 +42,7 @@ OrderedJson peer_json(const NodeStatus::PeerStatus& peer) {
   return json;
 }
 
-OrderedJson timing_json(const NodeStatus::Timing& timing) {
+OrderedJson timing_json(const monitor::Timing& timing) {
   return {{"configured_timeout_ms", timing.configured_timeout_ms},
           {"election_timeout_ms", timing.election_timeout_ms},
           {"vote_wait_ms", timing.vote_wait_ms},

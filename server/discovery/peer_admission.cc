@@ -33,7 +33,7 @@ constexpr Duration kStrangerPeriod = 60s;
 std::variant<raft::AdminAnswer, NotNow> as_join_answer(const Outcome& outcome) {
   if (const auto* done = std::get_if<AdminDone>(&outcome)) return done->answer;
   const auto* refused = std::get_if<NotApplied>(&outcome);
-  if (refused == nullptr) return NotNow{"the leader was lost before it answered"};
+  if (refused == nullptr) return NotNow{"the leader was lost, or did not answer in time"};
   return NotNow{refused->reason == Refusal::kNoLeader ? "the cluster has no leader"
                                                       : "the cluster is overloaded"};
 }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/raft/inspect/no_leader.h"
+#include "core/raft/waits.h"
 #include "core/replica/replica.h"
 #include "io/loop/loop_handles.h"
 #include "io/peer/peer_transport.h"
@@ -159,7 +160,8 @@ class Node {
 
   StepMeters meters_{replica_};
   NodeCompression compression_;
-  NodeRequests requests_{inputs_, compression_, options_.request_timeout, options_.slow_request};
+  NodeRequests requests_{inputs_, compression_, options_.request_timeout, options_.slow_request,
+                         [this] { return raft::wait_for_change(raft().state()); }};
   NodeMemory memory_;
   NodeFiles files_;
   io::DiskWriter disk_;

@@ -23,14 +23,15 @@ using OutcomeCallback = std::move_only_function<void(Outcome&&)>;
 class NodeRequests {
  public:
   // Requests are appended to `inputs`. Both references must outlive this object. Each request takes
-  // at most `timeout`, beside its wait for a lock. The cost of those that take about `slow` is
-  // kept.
+  // at most `timeout`, beside its wait for a lock. `wait_for_change` adds to those of several
+  // steps. The cost of those that take about `slow` is kept.
   NodeRequests(std::vector<Input>& inputs, NodeCompression& compression, Duration timeout,
-               Duration slow)
+               Duration slow, std::function<Duration()> wait_for_change)
       : inputs_(inputs),
         compression_(compression),
         timeout_(timeout),
-        slow_(slow == Duration() ? timeout : slow / 2) {}
+        slow_(slow == Duration() ? timeout : slow / 2),
+        wait_for_change_(std::move(wait_for_change)) {}
 
   // Calls `answered` once, in a later turn. A command is always counted as a write.
   RequestId submit(RequestBody&& body, const Caller& caller, OutcomeCallback&& answered,
@@ -84,6 +85,7 @@ class NodeRequests {
   NodeCompression& compression_;
   const Duration timeout_;
   const Duration slow_;
+  const std::function<Duration()> wait_for_change_;
   // Of the requests for the next step, so that the clock is read once for all of them.
   std::optional<Instant> deadline_;
   std::uint64_t last_id_ = 0;

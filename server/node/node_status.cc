@@ -71,7 +71,7 @@ NodeStatus::Role role_of(const Node& node) {
   return candidate ? NodeStatus::Role::kCandidate : NodeStatus::Role::kFollower;
 }
 
-NodeStatus::Timing timing_of(const raft::State& state, Instant now) {
+monitor::Timing timing_of(const raft::State& state, Instant now) {
   const Duration lag = state.measurements.lag();
   return {.configured_timeout_ms = io::ceil_ms(state.options.election_timeout),
           .election_timeout_ms = io::ceil_ms(state.timeout),
@@ -82,14 +82,12 @@ NodeStatus::Timing timing_of(const raft::State& state, Instant now) {
 }
 
 // A firewall that drops packets ends no connection at first, so the pings count too.
-bool is_reachable(const Node& node, const raft::ServerId& id, Instant now) {
+bool is_reachable(const Node& node, const raft::ServerId& id) {
   const raft::State& state = node.raft().state();
   const io::PeerTransport& transport = node.peers().transport();
   const bool pings = state.is_voter() && state.configuration().is_voter(id);
   if (!pings || !transport.answers_pings(id)) return transport.connected(id);
-  const raft::Measurements::Link* link = state.measurements.link(id);
-  // A new connection may not have carried a ping yet.
-  return link == nullptr || !link->fitness || state.measurements.fitness(id, now) != nullptr;
+  return !state.measurements.is_silent(id);
 }
 
 NodeStatus::PeerStatus peer_status(const Node& node, const raft::Member& member, Instant now) {
@@ -98,7 +96,7 @@ NodeStatus::PeerStatus peer_status(const Node& node, const raft::Member& member,
                               .address = member.address,
                               .http_address = member.http_address,
                               .connected = self || node.peers().transport().connected(member.id)};
-  peer.reachable = self || is_reachable(node, member.id, now);
+  peer.reachable = self || is_reachable(node, member.id);
   const raft::Measurements::Link* link = node.raft().state().measurements.link(member.id);
   if (link != nullptr && link->round_trip.current() > Duration())
     peer.round_trip_us = microseconds(link->round_trip.current());

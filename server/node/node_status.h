@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "io/monitor/answers.h"
 #include "io/monitor/diagnosis.h"
 
 namespace anchor::server {
@@ -68,16 +69,6 @@ struct NodeStatus {
     std::vector<std::string> missing_votes{};
   };
 
-  // What the server has measured, and how long it waits because of that (core/raft/waits.h).
-  struct Timing {
-    std::uint64_t configured_timeout_ms = 0;
-    std::uint64_t election_timeout_ms = 0;
-    std::uint64_t vote_wait_ms = 0;
-    std::uint64_t loop_lag_us = 0;
-    bool starved = false;
-    std::uint64_t recent_elections = 0;  // within monitor::kRecentElections
-  };
-
   struct Tls {
     bool transition = false;
     std::set<std::string> plain_peers{};    // ids
@@ -129,7 +120,7 @@ struct NodeStatus {
   std::uint64_t fsync_p99_us = 0;
   // From an entry's append to its commit. Only on the leader.
   std::uint64_t commit_p99_us = 0;
-  std::optional<Timing> timing{};  // nullopt unless the server is a member
+  std::optional<monitor::Timing> timing{};  // nullopt unless the server is a member
   std::uint64_t leader_priority = 0;
   Requests writes{};
   Requests reads{};

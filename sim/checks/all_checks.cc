@@ -148,13 +148,39 @@ void AllChecks::check_transfer(const Node& node, const Output& output) {
   for (const raft::Event& event : output.events) {
     if (std::holds_alternative<raft::TransferStarted>(event)) began = raft.state().now;
   }
-  if (!raft.transferring()) return;
-  const Instant deadline = std::get<raft::Leader>(raft.role()).transfer->deadline;
+  if (!raft.transferring()) {
+    began = Instant::max();
+    return;
+  }
+  const raft::Transfer& transfer = *std::get<raft::Leader>(raft.role()).transfer;
+  const Instant deadline = transfer.deadline;
+  // A trial has no event.
+  if (transfer.is_trial) began = std::min(began, raft.state().now);
   const Duration longest = std::max(raft.state().options.election_timeout, raft::kLongestTimeout) +
                            raft::kLongestDiskWait;
   if (raft.state().now >= deadline || deadline - began > longest)
     violated(ExitCode::kLiveness, "transfer-ends",
              node.id.name() + " transfers leadership for too long");
+}
+
+// A follower that has installed a snapshot needs the entries after it. Otherwise, on a slow link,
+// it would get one snapshot after another. Only damage lets the leader drop them.
+void AllChecks::check_kept_log(const Node& node, const Output& output) {
+  const raft::State& state = node.replica->raft().state();
+  const auto* leader = std::get_if<raft::Leader>(&node.replica->raft().role());
+  if (leader == nullptr || (output.persist && output.persist->rewrites_log)) return;
+  for (const raft::Event& event : output.events) {
+    const auto* sent = std::get_if<raft::SnapshotSent>(&event);
+    const raft::Progress* progress =
+        sent != nullptr && sent->installed ? leader->follower(sent->follower) : nullptr;
+    if (progress == nullptr || !progress->replicating() || progress->progressed != state.now)
+      continue;
+    if (state.mending.unreadable() == raft::Index() && progress->match < state.log.base().index) {
+      violated(ExitCode::kLiveness, "log-follows-snapshot",
+               node.id.name() + " drops the entries after the snapshot that " +
+                   sent->follower.name() + " has installed");
+    }
+  }
 }
 
 // Checks that a server that distrusts its state answers no reads.
@@ -177,6 +203,7 @@ void AllChecks::stepped(const Node& node, const std::vector<Input>& inputs, cons
   checker_.set_time(world_.now());
   check_silence(node, output);
   check_transfer(node, output);
+  check_kept_log(node, output);
   checker_.stepped(node.number, *node.replica, output, node.damaged);
   check_clocks(world_.nodes(), node, output, checker_, setup_, world_.now());
   check_refusals(node, inputs, output);

@@ -60,6 +60,7 @@ class AllChecks final : public Witness {
 
  private:
   void check_transfer(const Node& node, const Output& output);
+  static void check_kept_log(const Node& node, const Output& output);
   void check_silence(const Node& node, const Output& output) const;
 
   const World& world_;

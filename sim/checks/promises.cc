@@ -191,6 +191,8 @@ constexpr auto kPromises = std::to_array<Promise>({
      "3.10"},
     {"sends-what-is-needed", "A leader sends little twice over a connection that loses nothing.",
      ""},
+    {"log-follows-snapshot", "A leader keeps the entries after a snapshot that it has sent.",
+     "5.1"},
     {"transfer-ends", "A leader gives up a transfer of leadership that does not succeed.", "3.10"},
     {"due-for-ever comes-to-rest", "Work and messages do not cause ever more of them.", ""},
     {"assertion crash", "No assertion of the code fails, and the process does not crash.", ""},

@@ -203,6 +203,17 @@ TEST_F(Replacement, OfThreeOfFiveVotersLosesNoWrites) {
 
 using Transfer = Removal;
 
+// The votes alone take longer than a request for a key may.
+TEST_F(Transfer, IsAnsweredDespiteSlowDisks) {
+  grow(2);
+  for (const auto& node : cluster_.nodes()) node->disk().delay_syncs(700ms);
+  for (int i = 0; i < 4; ++i) ASSERT_TRUE(leader().put("/kv/a", "1"));
+  const auto others = rest(leader());
+  const HttpAnswer answer = post(*others[0], "/transfer", {{"to", others[1]->id()}});
+  EXPECT_EQ(answer.status, 200) << answer.body;
+  for (const auto& node : cluster_.nodes()) node->disk().delay_syncs(0ms);
+}
+
 TEST_F(Transfer, LosesNoWrites) {
   grow(3);
   Load load(cluster_);

@@ -11,6 +11,7 @@ namespace anchor::sim::conditions_test {
 namespace {
 
 constexpr std::uint64_t kMiB = 1 << 20;
+constexpr const char* kPreferred = "0s configure n1 priority 1\n0s crash n1 for 1ms\n";
 
 Trial tried(const std::string& lines, Duration time, const Prober::Load& load = {}) {
   const std::string settings = "ordered-links\ncounts-syncs\nping-interval 1s\nfeature-level 5\n";
@@ -74,9 +75,36 @@ TEST(Conditions, SlowDisksTakeValuesOfKilobytes) {
 }
 
 TEST(Conditions, FarLeaderAlsoMovesUnderLoad) {
-  const Trial trial =
-      tried("bandwidth 1Gbit\n3s link leader to others rtt 200ms", 35s, {20ms, 24 << 10});
-  EXPECT_EQ(trial.elections, 1U);
+  for (const std::string round_trip : {"60ms", "200ms"}) {
+    const Trial trial =
+        tried("bandwidth 1Gbit\n0s syncs all 20ms\n3s link leader to others rtt " + round_trip, 35s,
+              {20ms, 24 << 10});
+    EXPECT_EQ(trial.elections, 1U) << round_trip;
+  }
+}
+
+TEST(Conditions, SlowDisksRecoverFromHiccup) {
+  const auto failed_within = [](Duration time) {
+    const Trial trial =
+        tried("0s syncs all 1s\n15s syncs all 3s\n18s syncs all 1s", time, {50ms, 32 << 10});
+    return trial.refused + trial.unknown;
+  };
+  const std::uint64_t early = failed_within(40s);
+  EXPECT_GT(early, 0U);
+  EXPECT_EQ(failed_within(50s), early);
+}
+
+// Its timers are usually on time, so it counts as fit.
+TEST(Conditions, PreferredServerThatKeepsFreezingRests) {
+  EXPECT_LE(tried(std::string(kPreferred) + "1s starve n1 runs 9s every 10s", 200s, {2s}).elections,
+            4U);
+}
+
+TEST(Conditions, MovesToPreferredServerThatKeepsCrashingBecomeRare) {
+  std::string lines = kPreferred;
+  for (int second = 30; second < 600; second += 30)
+    lines += std::to_string(second) + "s crash n1 for 1s\n";
+  EXPECT_LE(tried(lines, 600s, {5s}).elections, 18U);
 }
 
 TEST(Conditions, VeryDistantServerIsNotChosen) {

@@ -25,8 +25,8 @@ std::string what(const SimulationResult& result) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0xa2b90da02715fc8f, 0x5c803a52b48eea8c,
-                                                    0x413630773bb35a40, 0x878a4f410ce8ff87,
+  constexpr std::array<std::uint64_t, 5> kHashes = {0x36530bbd31bb66f3, 0x5c803a52b48eea8c,
+                                                    0xa45aaa3f8bd44709, 0xb7269f64307dd458,
                                                     0x43cdb54eeb35e256};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;

@@ -11,6 +11,8 @@ namespace anchor::raft {
 // of the process changes nothing.
 class LastingDelay {
  public:
+  static constexpr Duration kMemory = 10s;
+
   void add(Duration sample, Instant now) {
     sample = std::clamp<Duration>(sample, {}, kLongest);
     const Duration lasting = std::min(sample, std::exchange(sample_, sample));
@@ -31,7 +33,6 @@ class LastingDelay {
   }
 
  private:
-  static constexpr Duration kMemory = 10s;
   static constexpr Duration kLongest = 60s;
 
   Duration sample_{};

@@ -177,6 +177,8 @@ struct Fitness {
   Duration distance{};
   // It has handed leadership over, and does not want it back yet.
   bool rests = false;
+  // The number of voters that do not answer its pings.
+  std::uint32_t unreached = 0;
 
   friend bool operator==(const Fitness&, const Fitness&) = default;
 };

@@ -35,13 +35,19 @@ class DiskWrites {
     const Duration took = now - std::max(began_.front(), finished_);
     // Completions that arrive in one step say nothing about the later writes.
     if (now > finished_) sync_time_.add(of_hard_state ? took / kSyncsOfVote : took, now);
-    if (of_hard_state) hard_state_time_ = now - began_[hard_state_write_ - durable_ - 1];
+    if (of_hard_state) {
+      hard_state_time_ = now - began_[hard_state_write_ - durable_ - 1];
+      hard_state_stored_ = now;
+    }
     finished_ = now;
     for (; durable_ < id; ++durable_) began_.pop_front();
   }
-  // About how long a sync takes, and how long the last hard state has waited to become durable.
+  // About how long a sync takes.
   const LastingDelay& sync_time() const { return sync_time_; }
-  Duration hard_state_time() const { return hard_state_time_; }
+  // Returns how long the last hard state has waited to become durable; zero if that was long ago.
+  Duration hard_state_time(Instant now) const {
+    return now - hard_state_stored_ < LastingDelay::kMemory ? hard_state_time_ : Duration();
+  }
 
   // Call after each change of the hard state. State::send() then holds messages back until this
   // step's batch is durable, so no other server learns of a term or vote that a crash could undo.
@@ -87,6 +93,7 @@ class DiskWrites {
   Instant finished_{};
   LastingDelay sync_time_;
   Duration hard_state_time_{};
+  Instant hard_state_stored_{};
   bool requested_ = false;
   Index stored_commit_index_;
   std::optional<Instant> commit_index_due_;

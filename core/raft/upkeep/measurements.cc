@@ -19,6 +19,12 @@ void Measurements::add_fitness(const ServerId& id, const Fitness& fitness, Insta
   Link& link = links_[id];
   link.fitness = fitness;
   link.answered = now;
+  link.unanswered_pings = 0;
+}
+
+bool Measurements::is_silent(const ServerId& id) const {
+  const Link* known = link(id);
+  return known != nullptr && known->unanswered_pings >= 4;
 }
 
 const Fitness* Measurements::fitness(const ServerId& id, Instant now) const {

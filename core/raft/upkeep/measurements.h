@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <map>
 #include <optional>
@@ -22,6 +23,7 @@ class Measurements {
     // From the peer's newest Pong, and when that arrived.
     std::optional<Fitness> fitness{};
     Instant answered{};
+    std::uint64_t unanswered_pings = 0;
   };
   // A process is starved if its timers are usually this late.
   static constexpr Duration kStarvedLag = 15ms;
@@ -32,6 +34,10 @@ class Measurements {
   void add_fitness(const ServerId& id, const Fitness& fitness, Instant now);
   // Returns what the peer has said about itself; null if it has not answered the last few pings.
   const Fitness* fitness(const ServerId& id, Instant now) const;
+  void note_ping(const ServerId& id) { ++links_[id].unanswered_pings; }
+  // Returns whether the peer was sent several pings since its last answer, or since this process
+  // began.
+  bool is_silent(const ServerId& id) const;
   void keep_only(const Configuration& members);
 
   // When the next pings are due, and when the last ones were sent.

@@ -2,8 +2,12 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <optional>
+#include <string>
+#include <utility>
 
+#include "core/raft/heartbeats.h"
 #include "tests/core/raft/members.h"
 
 // When a leader hands over of its own accord.
@@ -60,7 +64,7 @@ TEST(Placement, FitnessOutranksPriority) {
   for (const Fitness& unfit :
        {Fitness{.priority = 9, .lag = 50ms}, Fitness{.priority = 9, .sync_time = 500ms},
         Fitness{.priority = 9, .distance = Fitness::kLongest},
-        Fitness{.priority = 9, .rests = true}}) {
+        Fitness{.priority = 9, .rests = true}, Fitness{.priority = 9, .unreached = 1}}) {
     Server leader = make_pinging_leader();
     EXPECT_EQ(successor_within(leader, 40s, {{.priority = 1}, unfit}), 2);
   }
@@ -90,6 +94,50 @@ TEST(Placement, AttemptsThatFailBecomeRare) {
   for (int attempt = 0; attempt < 3; ++attempt)
     ASSERT_EQ(successor_within(leader, 100s, conditions), 2);
   EXPECT_FALSE(successor_within(leader, 120s, conditions));
+}
+
+// Returns whether a leader hands over whose answers take 100 ms while it has 200 kB in flight, and
+// `idle_round_trip` otherwise.
+bool busy_leader_moves(Duration idle_round_trip) {
+  Server leader = make_pinging_leader();
+  EXPECT_FALSE(successor_within(leader, 2s, {}));
+  const std::string value(20'000, 'v');
+  std::deque<std::pair<Instant, AppendAccepted>> answers;
+  for (const Instant end = leader.now() + 30s; leader.now() < end; leader.wait(10ms)) {
+    const bool busy = leader.propose(value).has_value();
+    leader.complete_writes();
+    for (const AppendEntries& sent : leader.take<AppendEntries>(2)) {
+      answers.emplace_back(leader.now() + (busy ? 100ms : idle_round_trip),
+                           AppendAccepted{sent.previous.index + sent.entries.size(), sent.round});
+    }
+    for (; !answers.empty() && answers.front().first <= leader.now(); answers.pop_front()) {
+      for (const int number : {2, 3}) leader.hear(number, leader.term(), answers.front().second);
+    }
+    for (const int number : {2, 3}) {
+      for (const Ping& ping : leader.take<Ping>(number))
+        leader.hear(number, leader.term(), Pong{ping.sent});
+    }
+    if (!leader.take<TimeoutNow>().empty()) return true;
+    leader.take<AppendEntries>(3);
+    leader.take<Heartbeat>();
+  }
+  EXPECT_FALSE(leader.raft().state().tried_successors.empty());
+  EXPECT_FALSE(leader.raft().transferring());
+  return false;
+}
+
+TEST(Placement, TrialTellsDistanceFromOwnQueue) {
+  EXPECT_TRUE(busy_leader_moves(100ms));
+  EXPECT_FALSE(busy_leader_moves(0ms));
+}
+
+TEST(Placement, VoterThatHasNeverAnsweredPingCountsAsUnreached) {
+  Server leader = make_pinging_leader();
+  EXPECT_EQ(own_fitness(leader.raft().state()).unreached, 0U);
+  pass(leader, 6s, {2, 3});
+  EXPECT_EQ(own_fitness(leader.raft().state()).unreached, 2U);
+  leader.hear(2, leader.term(), Pong{});
+  EXPECT_EQ(own_fitness(leader.raft().state()).unreached, 1U);
 }
 
 TEST(Placement, OperatorsChoiceLastsAnHour) {

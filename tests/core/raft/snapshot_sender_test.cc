@@ -112,6 +112,27 @@ TEST(SnapshotSender, WidensWindowWhileLinkCarriesIt) {
   EXPECT_EQ(flights.back(), 16U);
 }
 
+TEST(SnapshotSender, NarrowsWindowWhileGapsRecur) {
+  Options options = kSmall;
+  options.snapshot_window_bytes = 1600;
+  Server leader = make_sender(options, 100'000);
+  std::uint64_t received = 0;
+  for (int flight = 0; flight < 5; ++flight) {
+    leader.wait(1ms);
+    accept(leader, received += 100 * leader.take_chunks().size());
+  }
+  std::vector<std::size_t> resent;
+  for (int gap = 0; gap < 3; ++gap) {
+    accept(leader, received += 100);
+    leader.wait(1ms);
+    leader.take_chunks();
+    report_gap(leader, received, true);
+    leader.wait(1ms);
+    resent.push_back(leader.take_chunks().size());
+  }
+  EXPECT_EQ(resent, (std::vector<std::size_t>{8, 4, 2}));
+}
+
 TEST(SnapshotSender, KeepsBegunTransferThroughLongPause) {
   Server leader = make_sender();
   accept(leader, 100);
@@ -347,7 +368,9 @@ TEST(SnapshotSender, DoesNotAbandonTransferThatRateLimitDelays) {
   leader.take_chunks();
   pass(leader, 41s, {2, 3});
   EXPECT_EQ(base(leader), 4U);
-  EXPECT_EQ(offsets(leader.take_chunks()).at(0), 100U);
+  auto chunks = leader.take_chunks();
+  std::erase_if(chunks, [](const SnapshotChunk& question) { return question.max_bytes == 1; });
+  EXPECT_EQ(offsets(chunks), (Offsets{100, 200}));
   pass(leader, 3s, {2, 3});
   EXPECT_EQ(base(leader), 6U);
 }

@@ -45,6 +45,16 @@ TEST(LastingDelay, PeakSinksToCurrentDelay) {
   EXPECT_EQ(delay.peak(Instant(10s)), 10ms);
 }
 
+TEST(Waits, SlowWriteOfVoteIsForgotten) {
+  DiskWrites writes{Index()};
+  writes.hard_state_changed();
+  PersistBatch batch{.id = writes.next()};
+  ASSERT_TRUE(writes.finish(batch, {}, Index(), Instant()));
+  writes.persisted(batch.id, Instant(8s));
+  EXPECT_EQ(writes.hard_state_time(Instant(9s)), 8s);
+  EXPECT_EQ(writes.hard_state_time(Instant(18s)), 0s);
+}
+
 TEST(Waits, TimeoutLiesBetweenConfiguredOneAndBound) {
   EXPECT_EQ(timeout_for(kOptions, 1ms), kTimeout);
   EXPECT_EQ(timeout_for(kOptions, 300ms), 1300ms);
