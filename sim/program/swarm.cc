@@ -113,12 +113,14 @@ class Swarm {
 
   // Runs in the child process.
   void work(std::uint64_t seed, int pipe) const {
-    // How much more time the first profile has had. The second one begins: its runs are short.
-    WallClock::duration lead{};
+    auto shares = options_.shares;
+    if (shares.empty()) shares = {{options_.simulation.profile, 1}};
+    // The time that each profile has had, divided by its weight.
+    std::vector<WallClock::duration> spent(shares.size());
     for (; more(seed); seed += options_.jobs) {
-      const bool second = options_.second_profile != nullptr && lead.count() >= 0;
+      const auto next = std::ranges::min_element(spent) - spent.begin();
       SimulationOptions simulation = options_.simulation;
-      if (second) simulation.profile = options_.second_profile;
+      simulation.profile = shares[next].profile;
       Report begin{};
       begin.seed = seed;
       begin.profile = simulation.profile;
@@ -126,7 +128,7 @@ class Swarm {
       write_report(pipe, begin);
       const WallClock::time_point began = WallClock::now();
       const Report end = run_seed(simulation, seed);
-      lead += (second ? -1 : 1) * (WallClock::now() - began);
+      spent[next] += (WallClock::now() - began) / shares[next].weight;
       write_report(pipe, end);
       if (end.violated) return;
     }

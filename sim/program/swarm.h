@@ -14,8 +14,12 @@ namespace anchor::sim {
 struct SwarmOptions {
   // The options for each seed. Their own seed is ignored.
   SimulationOptions simulation{};
-  // If not null, half of each job's time goes to seeds of this profile.
-  const Profile* second_profile = nullptr;
+  // If not empty, these profiles share the time in proportion to their weights.
+  struct Share {
+    const Profile* profile;
+    int weight;
+  };
+  std::vector<Share> shares{};
   std::uint64_t first_seed = 1;
   // If nullopt, as many seeds run as the budget allows.
   std::optional<std::uint64_t> last_seed{};

@@ -97,7 +97,10 @@ Exit swarm_command(const Arguments& arguments) {
     const auto budget = parse_positive_duration("--budget", arguments.budget);
     if (!budget) return std::unexpected(budget.error());
     options.budget = *budget;
-    if (arguments.profile == "default") options.second_profile = find_profile("brief");
+    if (arguments.profile == "default") {
+      options.shares = {
+          {find_profile("brief"), 5}, {find_profile("default"), 4}, {find_profile("steady"), 1}};
+    }
     // New seeds each time: old ones would repeat what they have shown.
     options.first_seed = std::uint64_t{std::random_device()()} << 16;
   }
