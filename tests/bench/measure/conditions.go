@@ -57,7 +57,8 @@ a second apart. In the rows "snapshot", anchor is told to save one, and etcd has
 1000. A snapshot's rate counts from its first bytes until it is applied, without the pauses.
 
 The prediction is the median of five seeds, for the round trip and the time of a sync that were
-measured before the row. It agrees if it holds or misses the demand as anchor does. For small values
+measured before the row. Its latency includes the measured time of a client's empty request, which
+"try" does not simulate. It agrees if it holds or misses the demand as anchor does. For small values
 without loss, the median latencies must also be within a factor of two. That needs an idle machine,
 because the simulation counts no processor time.`
 
@@ -203,7 +204,7 @@ func measureCondition(part *cluster) {
 		figures{"sync": timeSync(part.path("sync")), "round_trip": servers.timePlainTCP(1)})
 	f := c.scenario.measure(c, servers)
 	servers.killAll()
-	report(c.name, f)
+	report(c.name, f.add("", figures{"client": servers.clientSeconds}))
 }
 
 // Adds "demand" and "details" to the figures. The figure "problem" says why others are missing.

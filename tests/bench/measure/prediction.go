@@ -52,6 +52,9 @@ func predict(s setup, c condition, measured figures) figures {
 	if failure != nil {
 		return figures{"problem": failure.Error(), "unpredicted": "yes"}
 	}
+	if f["p50"] != nil {
+		f["p50"] = f.number("p50") + measured.number("client")
+	}
 	return f
 }
 

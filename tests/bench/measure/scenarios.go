@@ -22,7 +22,11 @@ func (c *sites) startAll(etcdOptions ...string) *site {
 	for _, s := range c.all {
 		c.start(s, etcdOptions...)
 	}
-	return c.awaitLeader()
+	leader := c.awaitLeader()
+	if leader != nil {
+		c.clientSeconds = leader.timeClient()
+	}
+	return leader
 }
 
 func noLeader() figures { return figures{"problem": "no steady leader within a minute"} }

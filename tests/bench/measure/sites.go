@@ -26,7 +26,8 @@ type site struct {
 
 type sites struct {
 	setup
-	all []*site
+	all           []*site
+	clientSeconds float64 // see timeClient
 }
 
 // Creates the hosts, but starts no server.
@@ -107,6 +108,19 @@ func (c *sites) timePlainTCP(bytes int) float64 {
 	var seconds []float64
 	for len(seconds) < 3 {
 		seconds = append(seconds, timePlainTCP(c.all[0].host, c.all[1].host, bytes))
+	}
+	return quantiles(seconds).number("p50")
+}
+
+// Returns the median seconds of a request that the server answers by itself. The simulator's clients
+// need no such time.
+func (s *site) timeClient() float64 {
+	var seconds []float64
+	// An idle processor wakes slowly, so the requests are spaced like the writes.
+	for ; len(seconds) < 20; time.Sleep(50 * time.Millisecond) {
+		began := time.Now()
+		must(s.request(requestTimeout, "GET", "/version", ""))
+		seconds = append(seconds, time.Since(began).Seconds())
 	}
 	return quantiles(seconds).number("p50")
 }
