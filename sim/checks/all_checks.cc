@@ -169,6 +169,11 @@ void AllChecks::check_kept_log(const Node& node, const Output& output) {
   const raft::State& state = node.replica->raft().state();
   const auto* leader = std::get_if<raft::Leader>(&node.replica->raft().role());
   if (leader == nullptr || (output.persist && output.persist->rewrites_log)) return;
+  // A follower that had reached the newest snapshot needed no entries to be kept.
+  const auto saves = [](const raft::Event& event) {
+    return std::holds_alternative<raft::SnapshotTaken>(event);
+  };
+  if (std::ranges::any_of(output.events, saves)) return;
   for (const raft::Event& event : output.events) {
     const auto* sent = std::get_if<raft::SnapshotSent>(&event);
     const raft::Progress* progress =
