@@ -223,13 +223,14 @@ std::function<bool()> Client::share_check(const std::string& endpoint,
   return [this, endpoint, stop = request.stop, share, all, began = Clock::now(), granted = share,
           probes = request.writes() && share >= kTimeToAnswer]() mutable {
     const auto [round_trip, travel] = sender_.link_times();
-    // A new connection with TLS brings its first answer after three round trips.
-    const Duration for_link = travel + 4 * round_trip;
+    // A new connection with TLS brings its first answer after up to four round trips, which the
+    // request's own data may lengthen.
+    const Duration for_link = travel + 6 * round_trip;
     const Duration most = options_.stretches ? all + for_link : all;
     const Duration left = std::min(granted + for_link, most) -
                           std::chrono::duration_cast<Duration>(Clock::now() - began);
     if (left <= Duration::zero()) return false;
-    if (!probes || granted + for_link >= most || left > kProbeTime + 3 * round_trip) return true;
+    if (!probes || granted + for_link >= most || left > kProbeTime + 5 * round_trip) return true;
     const auto ready = ask(endpoint, {.target = "/readyz", .stop = stop}, {left, left});
     probes = ready && ready->status == 200;
     if (probes) granted += share;

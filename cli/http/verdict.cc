@@ -89,7 +89,9 @@ std::string hint_for_unknown(std::string_view target) {
       {"/txn", "the transaction may or may not be applied; read its keys to check"},
       {"/lease", "'anchorctl lease list' shows the leases; an unused lease expires"},
       {"/session", "an unused session expires"},
-      {"/lock/", "if the lock was acquired, it expires after its --ttl"},
+      {"/lock/",
+       "if the lock was acquired, it expires after its --ttl. On long links, --ttl must exceed "
+       "twenty round trips between the servers"},
       {"/auth/users", "'anchorctl user list' shows the users; it is safe to repeat the change"},
       {"/auth/roles", "'anchorctl role list' shows the roles; it is safe to repeat the change"},
       {"/auth", "'anchorctl auth status' shows the state; it is safe to repeat the change"},

@@ -16,9 +16,7 @@ RequestId NodeRequests::submit(RequestBody&& body, const Caller& caller, Outcome
                                bool counts_as_write) {
   if (!deadline_) deadline_ = boottime_now() + timeout_;
   Instant deadline = *deadline_;
-  // Acquiring a lock takes several writes and reads, one after the other.
-  if (const auto* acquire = std::get_if<AcquireLock>(&body))
-    deadline += acquire->wait + std::min(wait_for_change_(), timeout_);
+  if (const auto* acquire = std::get_if<AcquireLock>(&body)) deadline += acquire->wait;
   if (std::holds_alternative<raft::AdminRequest>(body)) deadline += wait_for_change_();
   const bool is_command = std::holds_alternative<kv::Command>(body);
   const bool writes = is_command || counts_as_write;
