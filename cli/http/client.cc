@@ -18,6 +18,9 @@ constexpr Duration kPauseBetweenRounds = 200ms;
 constexpr Duration kTimeToAnswer = 1500ms;
 // Maximum time that slow links and disks add to a timeout (ClientOptions::stretches).
 constexpr Duration kLongestStretch = 90s;
+// What an attempt gets beyond its share. A new connection with TLS brings its first answer after up
+// to four round trips, which the request's own data may lengthen.
+constexpr int kRoundTrips = 6;
 
 // Returns the timeouts for the first of the remaining endpoints. An endpoint that does not answer
 // must leave time for the others, but one without a leader needs enough time to report that.
@@ -67,9 +70,10 @@ struct Client::Tries {
   Duration left() const {
     return std::max(std::chrono::duration_cast<Duration>(deadline - Clock::now()), Duration(1));
   }
-  // Adds the longest travel time of any attempt. With their sum, attempts might never end.
-  void stretch(Duration travel) {
-    if (travel > stretched) deadline += travel - std::exchange(stretched, travel);
+  // Adds the longest time that links have needed in any round. With the sum, rounds might never
+  // end.
+  void stretch(Duration for_links) {
+    if (for_links > stretched) deadline += for_links - std::exchange(stretched, for_links);
   }
   void add(TryOn&& try_on) {
     if (try_on.pause) pause = std::max(pause.value_or(0us), *try_on.pause);
@@ -152,7 +156,7 @@ HttpTimeouts Client::plan_attempt(const std::string& endpoint, HttpRequestOut& r
     timeouts.whole += kLongestStretch;
     timeouts.worth_waiting = liveness_check(endpoint, request.stop);
   } else if (!request.take_body) {
-    timeouts.connect = std::min(timeouts.connect + 3 * sender_.link_times().round_trip, left);
+    timeouts.connect += 3 * sender_.link_times().round_trip;
     timeouts.worth_waiting = share_check(endpoint, request, timeouts.whole, left);
     timeouts.check_interval = 20ms;
     timeouts.whole = options_.stretches ? left + kLongestStretch : left;
@@ -168,7 +172,9 @@ std::optional<Reply> Client::try_all(const HttpRequestOut& request, Tries& tries
     HttpRequestOut attempt = request;
     const HttpTimeouts timeouts = plan_attempt(endpoint, attempt, tries.left(), to_ask.size() - i);
     auto answer = exchange(sender_, endpoint, attempt, timeouts);
-    if (options_.stretches) tries.stretch(sender_.link_times().travel);
+    const LinkTimes& link = sender_.link_times();
+    if (options_.stretches)
+      tries.stretch(link.travel + static_cast<int>(i + 1) * kRoundTrips * link.round_trip);
     tries.awaits_lookup |= !answer && answer.error().awaits_lookup;
     tries.unresolved |= !answer && answer.error().unresolved;
     Verdict verdict = judge(endpoint, request, std::move(answer));
@@ -223,9 +229,10 @@ std::function<bool()> Client::share_check(const std::string& endpoint,
   return [this, endpoint, stop = request.stop, share, all, began = Clock::now(), granted = share,
           probes = request.writes() && share >= kTimeToAnswer]() mutable {
     const auto [round_trip, travel] = sender_.link_times();
-    // A new connection with TLS brings its first answer after up to four round trips, which the
-    // request's own data may lengthen.
-    const Duration for_link = travel + 6 * round_trip;
+    // A fixed timeout must still leave time for another endpoint.
+    const Duration spare =
+        options_.stretches ? Duration::max() : std::max(all * 3 / 4 - share, Duration());
+    const Duration for_link = travel + std::min(kRoundTrips * round_trip, spare);
     const Duration most = options_.stretches ? all + for_link : all;
     const Duration left = std::min(granted + for_link, most) -
                           std::chrono::duration_cast<Duration>(Clock::now() - began);

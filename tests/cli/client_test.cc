@@ -292,8 +292,8 @@ TEST(Client, KeepsWaitingForWriteWhileItsNodeIsReady) {
       return response(ready ? 200 : 503, "");
     });
     FakeNode node(put_done());
-    run_cli({"put", "k", "v", "--timeout", "4s", "--endpoints",
-             slow.endpoint() + "," + node.endpoint()});
+    run_cli({"put", "k", "v", "--timeout", "6s", "--endpoints",
+             slow.endpoint() + "," + node.endpoint() + "," + dead_endpoint()});
     EXPECT_EQ(std::ranges::count(slow.requests(), "GET /readyz") > 1, ready);
   }
 }
