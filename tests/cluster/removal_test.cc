@@ -205,7 +205,7 @@ using Transfer = Removal;
 
 // The votes alone take longer than a request for a key may.
 TEST_F(Transfer, IsAnsweredDespiteSlowDisks) {
-  grow(2);
+  grow(3);
   for (const auto& node : cluster_.nodes()) node->disk().delay_syncs(700ms);
   for (int i = 0; i < 4; ++i) ASSERT_TRUE(leader().put("/kv/a", "1"));
   const auto others = rest(leader());

@@ -103,8 +103,7 @@ TEST(Simulation, DefaultProfileHasEachKindOfFault) {
   std::set missing{
       kLost,       kDuplicated, kCorrupted,  kDelayed,     kCut,           kIntercepted,
       kPartitions, kCrowds,     kResets,     kCrashes,     kCrashesInStep, kCrashesBetweenWrites,
-      kPauses,     kSlowDisks,  kClockJumps, kSavesFailed, kLostDisks,     kSnapshotsAcrossChanges,
-      kRestores};
+      kPauses,     kSlowDisks,  kClockJumps, kSavesFailed, kLostDisks,     kRestores};
   std::uint64_t searched = 0;
   for (std::uint64_t seed = 1; seed <= 100 && !missing.empty(); ++seed) {
     const SimulationResult result = simulate(options_of(seed));
@@ -114,6 +113,14 @@ TEST(Simulation, DefaultProfileHasEachKindOfFault) {
   }
   for (const auto kind : missing) ADD_FAILURE() << FaultCounts::kNames[kind];
   EXPECT_GT(searched, 0u);
+}
+
+// Three seconds of the default profile are rarely enough for this.
+TEST(Simulation, BriefProfileSendsSnapshotsAcrossChangesOfMembers) {
+  std::uint64_t count = 0;
+  for (std::uint64_t seed = 1; seed <= 100 && count == 0; ++seed)
+    count = simulate(options_of(seed, "brief")).faults.of[FaultCounts::kSnapshotsAcrossChanges];
+  EXPECT_GT(count, 0U);
 }
 
 // --- Liveness checks, with clusters that cannot make progress -----------------------------------

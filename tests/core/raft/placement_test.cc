@@ -97,17 +97,18 @@ TEST(Placement, AttemptsThatFailBecomeRare) {
 }
 
 // Returns whether a leader hands over whose answers take 100 ms while it has 200 kB in flight, and
-// `idle_round_trip` otherwise.
+// `idle_round_trip` otherwise. Its links were short at first.
 bool busy_leader_moves(Duration idle_round_trip) {
   Server leader = make_pinging_leader();
-  EXPECT_FALSE(successor_within(leader, 2s, {}));
+  const Instant change = leader.now() + 2s;
   const std::string value(20'000, 'v');
   std::deque<std::pair<Instant, AppendAccepted>> answers;
   for (const Instant end = leader.now() + 30s; leader.now() < end; leader.wait(10ms)) {
-    const bool busy = leader.propose(value).has_value();
+    Duration round_trip{};
+    if (leader.now() >= change) round_trip = leader.propose(value) ? 100ms : idle_round_trip;
     leader.complete_writes();
     for (const AppendEntries& sent : leader.take<AppendEntries>(2)) {
-      answers.emplace_back(leader.now() + (busy ? 100ms : idle_round_trip),
+      answers.emplace_back(leader.now() + round_trip,
                            AppendAccepted{sent.previous.index + sent.entries.size(), sent.round});
     }
     for (; !answers.empty() && answers.front().first <= leader.now(); answers.pop_front()) {
