@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <filesystem>
 #include <sstream>
 #include <thread>
 
@@ -275,7 +276,9 @@ void Nemesis::rejoin_those_who_were_removed() {
   if (known.empty()) return;
   for (const auto& machine : machines_) {
     if (std::ranges::find(known, machine->id()) != known.end()) continue;
-    // A server that is joining is not a member yet.
+    // A server that is joining is not a member yet. Faults may have delayed its request, and if
+    // that were granted after a wipe, the server would lack its token.
+    if (!std::filesystem::exists(machine->database_path())) joined_[machine.get()] = Clock::now();
     const auto joined = joined_.find(machine.get());
     if (joined != joined_.end() && Clock::now() < joined->second + kJoinPatience) continue;
     count("joined again");
