@@ -11,7 +11,7 @@
 #include "core/kv/commands/command.h"
 #include "core/kv/commands/lease_query.h"
 #include "core/kv/types/limits.h"
-#include "core/replica/locks.h"
+#include "core/replica/locks/locks.h"
 #include "fuzz/decisions.h"
 #include "fuzz/round_trip.h"
 #include "server/routes/routes.h"

@@ -13,7 +13,6 @@
 
 #include "io/storage/file.h"
 #include "io/system/crash_message.h"
-#include "server/discovery/start_up.h"
 #include "server/node/replica_sizes.h"
 #include "server/options/options.h"
 #include "server/process/memory_watch.h"
@@ -21,6 +20,7 @@
 #include "server/process/signals.h"
 #include "server/process/tui.h"
 #include "server/server.h"
+#include "server/start/start_up.h"
 
 namespace anchor::server {
 namespace {

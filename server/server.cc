@@ -12,14 +12,14 @@
 #include "io/net/host_port.h"
 #include "server/access/root_token.h"
 #include "server/access/tls_warnings.h"
-#include "server/discovery/first_peer_urls.h"
 #include "server/discovery/lone_server.h"
-#include "server/discovery/ports.h"
 #include "server/node/replica_sizes.h"
 #include "server/options/usable_cores.h"
 #include "server/process/descriptors.h"
 #include "server/process/exit_codes.h"
 #include "server/process/system.h"
+#include "server/start/first_peer_urls.h"
+#include "server/start/ports.h"
 
 namespace anchor::server {
 namespace {

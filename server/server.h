@@ -13,12 +13,8 @@
 #include "io/storage/data_directory.h"
 #include "server/clients/http_service.h"
 #include "server/discovery/address_change.h"
-#include "server/discovery/founder.h"
 #include "server/discovery/joiner.h"
 #include "server/discovery/peer_admission.h"
-#include "server/discovery/repairer.h"
-#include "server/discovery/start_up.h"
-#include "server/discovery/takeover_phase.h"
 #include "server/node/node.h"
 #include "server/node/quota_check.h"
 #include "server/options/options.h"
@@ -29,6 +25,10 @@
 #include "server/process/signals.h"
 #include "server/process/turns.h"
 #include "server/server_tls.h"
+#include "server/start/founder.h"
+#include "server/start/repairer.h"
+#include "server/start/start_up.h"
+#include "server/start/takeover_phase.h"
 
 namespace anchor::server {
 

@@ -4,7 +4,7 @@
 
 #include "cli/http/key_calls.h"
 #include "core/base/text.h"
-#include "core/replica/locks.h"
+#include "core/replica/locks/locks.h"
 #include "io/text/json_bytes.h"
 
 namespace anchor::cli::undo {

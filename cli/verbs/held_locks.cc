@@ -6,7 +6,7 @@
 #include "cli/command/input.h"
 #include "cli/http/answer.h"
 #include "cli/verbs/key_list.h"
-#include "core/replica/locks.h"
+#include "core/replica/locks/locks.h"
 
 namespace anchor::cli {
 namespace {

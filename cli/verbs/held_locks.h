@@ -10,7 +10,7 @@
 
 namespace anchor::cli {
 
-// A lock that is held, as read from the keys of its waiting line (core/replica/locks.h).
+// A lock that is held, as read from the keys of its waiting line (core/replica/locks/locks.h).
 struct HeldLock {
   std::string name{};
   std::string key{};  // the key of the holder

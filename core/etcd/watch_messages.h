@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/replica/watches.h"
+#include "core/replica/reads/watches.h"
 
 namespace anchor::etcd {
 

@@ -13,7 +13,7 @@
 #include "core/base/fair_queue.h"
 #include "core/base/id_table.h"
 #include "core/kv/store/store.h"
-#include "core/replica/watches.h"
+#include "core/replica/reads/watches.h"
 
 namespace anchor {
 

@@ -17,7 +17,7 @@
 #include "core/raft/raft.h"
 #include "core/raft/types/step.h"
 #include "core/raft/upkeep/mending.h"
-#include "core/replica/lock_request.h"
+#include "core/replica/locks/lock_request.h"
 
 // The inputs and the output of a replica's step.
 namespace anchor {

@@ -15,9 +15,9 @@
 #include "core/kv/store/store_jobs.h"
 #include "core/raft/raft.h"
 #include "core/raft/types/raft_options.h"
-#include "core/replica/log_dates.h"
 #include "core/replica/replica_io.h"
-#include "core/replica/unapplied_work.h"
+#include "core/replica/requests/unapplied_work.h"
+#include "core/replica/upkeep/log_dates.h"
 
 namespace anchor {
 

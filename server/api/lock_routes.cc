@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "core/base/text.h"
-#include "core/replica/locks.h"
+#include "core/replica/locks/locks.h"
 #include "io/http/percent_encoding.h"
 #include "io/text/json_bytes.h"
 #include "server/api/answer_parts.h"

@@ -2,7 +2,7 @@
 
 #include <expected>
 
-#include "core/replica/lock_request.h"
+#include "core/replica/locks/lock_request.h"
 #include "io/http/http_message.h"
 #include "server/api/replica_request.h"
 #include "server/requests/api_errors.h"

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "core/kv/store/store.h"
-#include "core/replica/watches.h"
+#include "core/replica/reads/watches.h"
 #include "io/http/http_message.h"
 #include "server/requests/api_errors.h"
 #include "server/requests/request_parts.h"

@@ -9,12 +9,12 @@
 
 #include "core/discovery/joining.h"
 #include "io/peer/peer_transport.h"
-#include "server/discovery/repairer.h"
 #include "server/node/node.h"
 #include "server/options/options.h"
 #include "server/process/connection_log.h"
 #include "server/process/retry_log.h"
 #include "server/process/server_log.h"
+#include "server/start/repairer.h"
 
 namespace anchor::server {
 

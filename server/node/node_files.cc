@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "core/replica/needed_snapshot.h"
+#include "core/replica/upkeep/needed_snapshot.h"
 #include "io/storage/offline_directory.h"
 #include "server/process/log_events.h"
 

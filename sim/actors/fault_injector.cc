@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "core/replica/forwarding.h"
+#include "core/replica/requests/forwarding.h"
 
 namespace anchor::sim {
 

@@ -6,7 +6,7 @@
 #include "core/base/hash.h"
 #include "core/base/random.h"
 #include "core/raft/types/configuration.h"
-#include "core/replica/locks.h"
+#include "core/replica/locks/locks.h"
 #include "sim/world/simulated_node.h"
 #include "sim/world/violation.h"
 

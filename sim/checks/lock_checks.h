@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/kv/store/store.h"
-#include "core/replica/lock_request.h"
+#include "core/replica/locks/lock_request.h"
 #include "sim/model/model.h"
 
 namespace anchor::sim {

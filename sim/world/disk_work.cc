@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/replica/needed_snapshot.h"
+#include "core/replica/upkeep/needed_snapshot.h"
 #include "sim/world/violation.h"
 
 namespace anchor::sim {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/replica/locks.h"
+#include "core/replica/locks/locks.h"
 
 namespace anchor::sim {
 

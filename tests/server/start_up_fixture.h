@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "server/discovery/start_up.h"
+#include "server/start/start_up.h"
 #include "tests/io/temporary_directory.h"
 
 namespace anchor::server {

@@ -110,6 +110,8 @@ const std::vector<Part> kLayers{
     {"server/requests", {"server/node", "server/options", "server/process"}},
     {"server/access", {"server/node", "server/options", "server/process", "server/requests"}},
     {"server/discovery", {"server/access", "server/node", "server/options", "server/process"}},
+    {"server/start",
+     {"server/access", "server/discovery", "server/node", "server/options", "server/process"}},
     {"server/streams", {"server/node", "server/process", "server/requests"}},
     {"server/api",
      {"server/access", "server/console", "server/node", "server/options", "server/process",

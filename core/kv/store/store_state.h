@@ -94,7 +94,8 @@ class StoreState {
     return size_bytes() + history + logins_.table().size_bytes();
   }
 
-  // The last recorded digest, to be compared with other servers' (core/replica/digest_agreement.h).
+  // The last recorded digest, to be compared with other servers'
+  // (core/replica/upkeep/digest_agreement.h).
   const DigestCheck& digest_check() const { return digest_check_; }
 
   // Returns the digest of the whole state, which each write updates in O(change). Two stores with

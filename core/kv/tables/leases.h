@@ -15,7 +15,7 @@
 namespace anchor::kv {
 
 // Keys attached to a lease are deleted when it ends. The replicated state has no clock and holds
-// only the TTL; the leader measures when a lease expires (core/replica/client_leases.h).
+// only the TTL; the leader measures when a lease expires (core/replica/leases/client_leases.h).
 struct Lease {
   LeaseId id;
   Duration ttl{};

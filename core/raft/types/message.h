@@ -291,7 +291,7 @@ struct ForwardRequest {
 };
 
 // A follower reports to its leader the digest of its state at a point that the leader has published
-// in the log (core/replica/digest_agreement.h).
+// in the log (core/replica/upkeep/digest_agreement.h).
 struct DigestReport {
   Index index;
   std::uint64_t digest = 0;

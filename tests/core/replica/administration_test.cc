@@ -1,4 +1,4 @@
-#include "core/replica/administration.h"
+#include "core/replica/requests/administration.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "core/replica/client_leases.h"
+#include "core/replica/leases/client_leases.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "core/replica/client_reads.h"
+#include "core/replica/reads/client_reads.h"
 
 #include <gtest/gtest.h>
 

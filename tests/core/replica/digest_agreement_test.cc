@@ -1,4 +1,4 @@
-#include "core/replica/digest_agreement.h"
+#include "core/replica/upkeep/digest_agreement.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "core/replica/forwarding.h"
+#include "core/replica/requests/forwarding.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

@@ -11,7 +11,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/replica/locks.h"
+#include "core/replica/locks/locks.h"
 
 namespace anchor {
 

@@ -1,4 +1,4 @@
-#include "core/replica/locks.h"
+#include "core/replica/locks/locks.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "core/replica/log_dates.h"
+#include "core/replica/upkeep/log_dates.h"
 
 #include <gtest/gtest.h>
 

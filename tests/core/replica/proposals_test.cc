@@ -1,4 +1,4 @@
-#include "core/replica/proposals.h"
+#include "core/replica/requests/proposals.h"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "core/replica/watches.h"
+#include "core/replica/reads/watches.h"
 #include "tests/core/kv/sample_users.h"
 #include "tests/core/replica/replicas.h"
 

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/replica/watches.h"
+#include "core/replica/reads/watches.h"
 #include "tests/core/replica/replicas.h"
 
 // The requests of etcd's clients in a cluster.

@@ -1,4 +1,4 @@
-#include "core/replica/session_expiry.h"
+#include "core/replica/leases/session_expiry.h"
 
 #include <gtest/gtest.h>
 

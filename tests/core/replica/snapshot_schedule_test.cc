@@ -1,4 +1,4 @@
-#include "core/replica/snapshot_schedule.h"
+#include "core/replica/upkeep/snapshot_schedule.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "core/replica/unseen_changes.h"
+#include "core/replica/reads/unseen_changes.h"
 
 #include <gtest/gtest.h>
 

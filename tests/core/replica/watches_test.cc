@@ -1,4 +1,4 @@
-#include "core/replica/watches.h"
+#include "core/replica/reads/watches.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

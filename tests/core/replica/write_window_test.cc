@@ -1,4 +1,4 @@
-#include "core/replica/write_window.h"
+#include "core/replica/requests/write_window.h"
 
 #include <gtest/gtest.h>
 

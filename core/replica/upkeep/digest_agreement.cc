@@ -1,0 +1,159 @@
+#include "core/replica/upkeep/digest_agreement.h"
+
+#include <algorithm>
+
+#include "core/raft/types/configuration.h"
+
+namespace anchor {
+namespace {
+
+void report_distrust(ReplicaState& replica, const char* reason) {
+  replica.events.push_back(
+      raft::StateDistrusted{replica.raft.term(), replica.applied_index, reason});
+}
+
+}  // namespace
+
+void DigestAgreement::begin(Instant now) {
+  leading_ = Leading{.next_check = now + interval_};
+}
+
+void DigestAgreement::state_changed() {
+  if (leading_) leading_->compare = true;
+}
+
+bool DigestAgreement::voters_differ(const raft::Configuration& configuration) const {
+  std::optional<std::uint64_t> first;
+  return std::ranges::any_of(leading_->reports, [&](const auto& report) {
+    return configuration.is_voter(report.first) &&
+           report.second != *(first = first.value_or(report.second));
+  });
+}
+
+std::optional<Instant> DigestAgreement::due() const {
+  if (!leading_) return std::nullopt;
+  return leading_->patience_ends.value_or(check_due());
+}
+
+// Returns when the next checkpoint is due: not before the last one has had time to get a verdict.
+Instant DigestAgreement::check_due() const {
+  const Instant judged = leading_->open ? leading_->published + patience_ : Instant();
+  return std::max(leading_->next_check, judged);
+}
+
+bool DigestAgreement::take_check_due(Instant now) {
+  if (!leading_ || leading_->patience_ends || now < check_due()) return false;
+  leading_->next_check = now + interval_;
+  return leading_->compare;
+}
+
+void DigestAgreement::published(raft::Index index, Instant now) {
+  leading_->open = index;
+  leading_->published = now;
+  leading_->reports.clear();
+}
+
+void DigestAgreement::report(const raft::ServerId& from, raft::Index index, std::uint64_t digest) {
+  if (leading_ && leading_->open == index) leading_->reports[from] = digest;
+}
+
+std::optional<kv::JudgeDigest> DigestAgreement::take_verdict(
+    const raft::Configuration& configuration, const raft::ServerId& self, Instant now) {
+  if (!leading_ || !leading_->open) return std::nullopt;
+  const auto& reports = leading_->reports;
+  const auto judged = [&](std::optional<std::uint64_t> digest) {
+    leading_->compare = !digest;
+    leading_->patience_ends.reset();
+    return kv::JudgeDigest{std::exchange(leading_->open, std::nullopt)->value(), digest};
+  };
+  bool possible = false;
+  for (const auto& [reporter, digest] : reports) {
+    const auto has_it = [&](const raft::ServerId& id) {
+      const auto found = reports.find(id);
+      return found != reports.end() && found->second == digest;
+    };
+    const auto may_have_it = [&](const raft::ServerId& id) {
+      return has_it(id) || !reports.contains(id);
+    };
+    if (raft::is_quorum(configuration, has_it)) return judged(digest);
+    possible = possible || raft::is_quorum(configuration, may_have_it);
+  }
+  if (!reports.contains(self) || !voters_differ(configuration)) {
+    leading_->patience_ends.reset();
+    return std::nullopt;
+  }
+  if (!leading_->patience_ends) leading_->patience_ends = now + patience_;
+  if (possible && now < *leading_->patience_ends) return std::nullopt;
+  return judged(std::nullopt);
+}
+
+// --- In a replica -------------------------------------------------------------------------------
+
+void DigestAgreement::applied(const kv::CommandResult& result) {
+  if (const auto* noted = std::get_if<kv::DigestNoted>(&result)) {
+    noted_ = *noted;
+  } else {
+    state_changed();
+  }
+}
+
+void DigestAgreement::send_report(ReplicaState& replica) {
+  if (!noted_) return;
+  const raft::Index index(noted_->number);
+  if (replica.raft.is_leader()) {
+    report(replica.raft.state().self.id, index, noted_->digest);
+  } else if (replica.leader) {
+    replica.raft.send(replica.leader->peer, raft::DigestReport{index, noted_->digest});
+  }
+  noted_.reset();
+}
+
+void DigestAgreement::receive(const ReplicaState& replica, const raft::Message& message,
+                              const raft::DigestReport& received) {
+  if (message.term != replica.raft.term()) return;
+  report(message.from.id, received.index, received.digest);
+}
+
+// A leader whose own state is known to be wrong publishes nothing: it transfers leadership.
+void DigestAgreement::propose(ReplicaState& replica) {
+  const raft::Raft& raft = replica.raft;
+  if (!raft.is_leader() || raft.transferring() || raft.state().needs_snapshot()) return;
+  const bool alone = raft.configuration().members.size() == 1 && replica.serves();
+  if (take_check_due(replica.now) && !alone) {
+    const raft::Index index = raft.log().last().index.next();
+    // If the proposal is refused, the next attempt follows after another interval.
+    if (replica.propose(kv::CheckDigest{index.value()})) published(index, replica.now);
+  }
+  const auto verdict = take_verdict(raft.configuration(), raft.state().self.id, replica.now);
+  if (verdict && !replica.propose(*verdict)) state_changed();  // compare again
+}
+
+std::optional<Instant> DigestAgreement::deadline(const ReplicaState& replica) const {
+  if (replica.raft.transferring() || replica.raft.state().needs_snapshot()) return std::nullopt;
+  return due();
+}
+
+void report_no_majority(ReplicaState& replica) {
+  report_distrust(replica,
+                  "no majority of the members has the same data; remove members known to be wrong");
+}
+
+void apply_verdict(ReplicaState& replica, const kv::DigestJudged& judged) {
+  switch (judged.verdict) {
+    case kv::DigestVerdict::kAgrees:
+      return replica.raft.set_no_majority(false);
+    case kv::DigestVerdict::kDiffers:
+      replica.raft.set_no_majority(false);
+      replica.raft.distrust_state(replica.applied_index);
+      return report_distrust(replica,
+                             "the data differs from the majority's; waiting for a snapshot");
+    case kv::DigestVerdict::kNoMajority:
+      if (!replica.serves()) return;
+      replica.raft.set_no_majority(true);
+      return report_no_majority(replica);
+    case kv::DigestVerdict::kObsolete:
+      return;
+  }
+}
+
+}  // namespace anchor

@@ -1,0 +1,177 @@
+#include "core/replica/upkeep/snapshot_schedule.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace anchor {
+namespace {
+
+// Returns whether the log has a change of the settings that is not applied yet.
+bool changes_settings_soon(const ReplicaState& replica) {
+  const raft::Log& log = replica.raft.log();
+  for (raft::Index index = replica.applied_index.next(); index <= log.last().index; ++index) {
+    const auto* entry = std::get_if<raft::Command>(&log.at(index).payload);
+    if (entry == nullptr) continue;
+    const auto command = kv::decode_command(entry->payload);
+    if (command && std::holds_alternative<kv::ChangeSettings>(command->body)) return true;
+  }
+  return false;
+}
+
+bool has_long_log(const ReplicaState& replica) {
+  return replica.options.long_log_bytes > replica.options.snapshot_bytes &&
+         replica.store.settings().has(kv::Capability::kLongLog);
+}
+
+// Returns the space that entries take on the disk, where each large one gets whole pages.
+std::uint64_t stored_bytes(std::uint64_t count, std::uint64_t bytes, std::uint64_t page_bytes) {
+  const std::uint64_t each = bytes / std::max<std::uint64_t>(count, 1);
+  return each < page_bytes / 2 ? bytes : count * (each / page_bytes + 1) * page_bytes;
+}
+
+// Returns whether dropping the history would relieve a shortage.
+bool history_is_in_the_way(const ReplicaState& replica) {
+  const std::uint64_t data_bytes = replica.store.stored_bytes();
+  const std::uint64_t history_bytes = replica.store.snapshot_bytes() - data_bytes;
+  if (history_bytes < replica.options.dropped_history_bytes) return false;
+  if (replica.raft.quorum_short_of_memory()) return true;
+  // Each drop ends the watches that lag, so it must free a share of the memory worth having.
+  if (replica.memory_room != MemoryRoom::kAmple && history_bytes >= data_bytes / 16) return true;
+  // Dropping less would not be worth a snapshot (SnapshotSchedule::frees_space).
+  return replica.raft.quorum_short_of_disk() && history_bytes >= data_bytes / 4;
+}
+
+}  // namespace
+
+SnapshotSchedule::SnapshotSchedule(const ReplicaState& replica)
+    : bytes_since_snapshot_(replica.raft.log().bytes_between(replica.raft.state().snapshot_index(),
+                                                             replica.applied_index)),
+      entries_since_snapshot_(replica.applied_index - replica.raft.state().snapshot_index()),
+      newest_bytes_(replica.store.snapshot_bytes()),
+      largest_bytes_(bytes_since_snapshot_) {
+  // The recovered state is newer than the snapshot.
+  const auto& files = replica.raft.state().snapshots.all();
+  if (entries_since_snapshot_ > 0) newest_bytes_ = files.empty() ? 0 : files.back().size_bytes;
+}
+
+void SnapshotSchedule::saved(Instant now) {
+  saving_ = false;
+  largest_bytes_ = newest_bytes_;
+  save_time_ = now - save_begun_;
+}
+
+void SnapshotSchedule::installed(const kv::Store& store) {
+  largest_bytes_ = newest_bytes_ = store.snapshot_bytes();
+  bytes_since_snapshot_ = entries_since_snapshot_ = 0;
+}
+
+// A leader delays writes at half of the limit. That leaves room for the entries that arrive while
+// the snapshot is saved. The older snapshot goes first, so that the disk never holds three.
+void SnapshotSchedule::set_limits(ReplicaState& replica) {
+  if (!has_long_log(replica)) return;
+  largest_bytes_ = std::max(largest_bytes_, replica.store.snapshot_bytes());
+  replica.raft.set_extra_log_bytes(std::min(largest_bytes_, replica.options.long_log_bytes) / 2 *
+                                   7);
+  replica.raft.keep_one_snapshot(saving_ && newest_bytes_ > replica.options.snapshot_bytes);
+}
+
+bool SnapshotSchedule::log_is_long_enough(const ReplicaState& replica) const {
+  const ReplicaOptions& options = replica.options;
+  if (!has_long_log(replica)) {
+    return bytes_since_snapshot_ >= options.snapshot_bytes + deferred_bytes(replica);
+  }
+  if (bytes_since_snapshot_ < options.snapshot_bytes) return false;
+  // The time that a start needs for each of these, beside their bytes, as a number of bytes.
+  constexpr std::uint64_t kEntryCost = 1024;
+  constexpr std::uint64_t kChangeCost = 1024;
+  constexpr std::uint64_t kKeyCost = 256;
+  // The log's cost as a percentage of the snapshot's. It varies, so that servers take turns.
+  constexpr std::uint64_t kLeastPercent = 110;
+  constexpr std::uint64_t kMostPercent = 130;
+  const kv::Store& store = replica.store;
+  const std::uint64_t bytes = store.snapshot_bytes();
+  if (bytes_since_snapshot_ >= std::min(options.long_log_bytes, bytes * kMostPercent / 100)) {
+    return true;
+  }
+  if (stored_bytes(entries_since_snapshot_, bytes_since_snapshot_, options.log_page_bytes) >=
+      bytes / 2 * 3)
+    return true;
+  const std::uint64_t random = mix64(options.seed ^ replica.raft.state().snapshot_index().value());
+  const std::uint64_t percent = kLeastPercent + random % (kMostPercent - kLeastPercent);
+  const std::uint64_t loading =
+      bytes + kChangeCost * store.history().size() + kKeyCost * store.tree().size();
+  return bytes_since_snapshot_ + kEntryCost * entries_since_snapshot_ >= loading * percent / 100;
+}
+
+// Before the first entry is applied there is no state to save, and no configuration to save with
+// it.
+std::optional<SnapshotSave> SnapshotSchedule::take_due(ReplicaState& replica) {
+  if (replica.serves() && std::exchange(retries_, false)) return state_to_save(replica);
+  if (saving_ || !replica.serves() || replica.applied_index == raft::Index()) return std::nullopt;
+  const bool requested = std::exchange(requested_, false);
+  const bool wanted = replica.raft.take_snapshot_wanted() || requested || frees_space(replica) ||
+                      has_shrunk(replica);
+  if (save_time_ && replica.now - period_.begun > *save_time_) {
+    period_ = {.begun = replica.now, .previous_bytes = period_.bytes};
+  }
+  if (!wanted && !log_is_long_enough(replica)) return std::nullopt;
+  saving_ = true;
+  return state_to_save(replica);
+}
+
+SnapshotSave SnapshotSchedule::state_to_save(const ReplicaState& replica) {
+  bytes_since_snapshot_ = entries_since_snapshot_ = 0;
+  newest_bytes_ = replica.store.snapshot_bytes();
+  save_begun_ = replica.now;
+  period_ = {.begun = replica.now};
+  const raft::Log& log = replica.raft.log();
+  return {.position = {replica.applied_index, *log.term_at(replica.applied_index)},
+          .configuration = log.configuration_at(replica.applied_index),
+          .store = replica.store};
+}
+
+std::uint64_t SnapshotSchedule::deferred_bytes(const ReplicaState& replica) const {
+  if (!save_time_) return 0;
+  const auto excess = [](std::uint64_t a, std::uint64_t b) { return a - std::min(a, b); };
+  // Leaves room for a save that takes three times as long as the last.
+  const std::uint64_t growth = 3 * std::max(period_.bytes, period_.previous_bytes);
+  return std::min(excess(newest_bytes_, replica.options.snapshot_bytes),
+                  excess(replica.options.raft.deferred_bytes, growth));
+}
+
+// Returns whether a new snapshot would free space on a disk that is nearly full: the log could be
+// cut, or the newest snapshot is much larger than the state is now.
+bool SnapshotSchedule::frees_space(const ReplicaState& replica) const {
+  const raft::State& state = replica.raft.state();
+  if (!state.shortage.of_disk()) return false;
+  if (bytes_since_snapshot_ > state.options.trailing_bytes) return true;
+  return !state.snapshots.empty() && replica.applied_index > state.snapshot_index() &&
+         replica.store.snapshot_bytes() < newest_bytes_ / 8 * 7;
+}
+
+// Returns whether compression has made the state much smaller than the newest snapshot. Without
+// clients' writes, the log might never become long enough for another.
+bool SnapshotSchedule::has_shrunk(const ReplicaState& replica) const {
+  const std::uint64_t bytes = replica.store.snapshot_bytes();
+  return newest_bytes_ > 2 * bytes && newest_bytes_ - bytes > replica.options.snapshot_bytes / 4 &&
+         replica.store.plain_snapshot_bytes() > 2 * bytes;
+}
+
+void HistoryCompaction::advance(ReplicaState& replica) {
+  const auto set_limit = [&](std::uint64_t bytes) {
+    return replica.propose(kv::ChangeSettings{{{"history_bytes", bytes}}});
+  };
+  if (!replica.raft.is_leader()) limit_to_restore_.reset();
+  if (limit_to_restore_ && set_limit(*limit_to_restore_)) limit_to_restore_.reset();
+  if (limit_to_restore_ || !replica.raft.is_leader() || !replica.serves()) return;
+  if (!history_is_in_the_way(replica)) return;
+  const kv::Store& store = replica.store;
+  // Wait for pending changes of the settings. They may already drop the history, or they may set an
+  // operator's new limit, which restoring the old limit would undo.
+  if (changes_settings_soon(replica) || !set_limit(0)) return;
+  if (!set_limit(store.settings().history_bytes)) {
+    limit_to_restore_ = store.settings().history_bytes;
+  }
+}
+
+}  // namespace anchor
