@@ -141,13 +141,15 @@ Reply Client::send_until(HttpRequestOut request, Clock::time_point deadline) {
 }
 
 HttpTimeouts Client::plan_attempt(const std::string& endpoint, HttpRequestOut& request,
-                                  Duration left, std::size_t endpoints) {
+                                  const Tries& tries, std::size_t endpoints) {
+  const Duration left = tries.left();
   // A request that waits for long needs as much time to connect as any other, also late.
   const bool waits = request.wait > Duration::zero();
   HttpTimeouts timeouts = share_of(waits ? std::min(left, options_.timeout) : left, endpoints);
   // A request that must not be sent twice gets all the time, because no other attempt follows it.
   if (!request.repeatable()) timeouts.whole = left;
-  if (const auto wait = std::chrono::ceil<std::chrono::milliseconds>(left - options_.timeout);
+  if (const auto wait =
+          std::chrono::ceil<std::chrono::milliseconds>(left - tries.stretched - options_.timeout);
       waits && wait > 0ms) {
     request.target += "&wait=" + std::to_string(wait.count()) + "ms";
     timeouts.whole += wait;
@@ -170,11 +172,14 @@ std::optional<Reply> Client::try_all(const HttpRequestOut& request, Tries& tries
   for (std::size_t i = 0; i < to_ask.size(); ++i) {
     const std::string endpoint = to_ask[i];
     HttpRequestOut attempt = request;
-    const HttpTimeouts timeouts = plan_attempt(endpoint, attempt, tries.left(), to_ask.size() - i);
+    const HttpTimeouts timeouts = plan_attempt(endpoint, attempt, tries, to_ask.size() - i);
     auto answer = exchange(sender_, endpoint, attempt, timeouts);
     const LinkTimes& link = sender_.link_times();
     if (options_.stretches)
       tries.stretch(link.travel + static_cast<int>(i + 1) * kRoundTrips * link.round_trip);
+    // This request may have no time left for the others, so the next one begins with them.
+    if (!answer && !request.stop.stop_requested() && endpoints_.front() == endpoint)
+      std::ranges::rotate(endpoints_, endpoints_.begin() + 1);
     tries.awaits_lookup |= !answer && answer.error().awaits_lookup;
     tries.unresolved |= !answer && answer.error().unresolved;
     Verdict verdict = judge(endpoint, request, std::move(answer));
@@ -229,9 +234,11 @@ std::function<bool()> Client::share_check(const std::string& endpoint,
   return [this, endpoint, stop = request.stop, share, all, began = Clock::now(), granted = share,
           probes = request.writes() && share >= kTimeToAnswer]() mutable {
     const auto [round_trip, travel] = sender_.link_times();
-    // A fixed timeout must still leave time for another endpoint.
-    const Duration spare =
-        options_.stretches ? Duration::max() : std::max(all * 3 / 4 - share, Duration());
+    // A fixed timeout must leave time for another endpoint, if it suffices for two.
+    const Duration for_next = (kRoundTrips - 1) * round_trip;
+    const Duration spare = options_.stretches || all < 2 * for_next
+                               ? Duration::max()
+                               : std::max(all - for_next - share, Duration());
     const Duration for_link = travel + std::min(kRoundTrips * round_trip, spare);
     const Duration most = options_.stretches ? all + for_link : all;
     const Duration left = std::min(granted + for_link, most) -

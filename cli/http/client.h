@@ -76,8 +76,8 @@ class Client {
                                                  Clock::time_point deadline);
   // Returns the timeouts for the first of the remaining `endpoints`, and adds the parameter `wait`
   // to a request that has one.
-  HttpTimeouts plan_attempt(const std::string& endpoint, HttpRequestOut& request, Duration left,
-                            std::size_t endpoints);
+  HttpTimeouts plan_attempt(const std::string& endpoint, HttpRequestOut& request,
+                            const Tries& tries, std::size_t endpoints);
   // Tries each endpoint once, until one gives a final answer. Returns nullopt if none does.
   std::optional<std::expected<HttpReplyIn, Failure>> try_all(const HttpRequestOut& request,
                                                              Tries& tries);

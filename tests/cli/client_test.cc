@@ -263,6 +263,19 @@ TEST(Client, NumbersItsWritesInOneSession) {
   EXPECT_EQ(node.numbers(), (std::vector<std::string>{"1/1", "1/2", "1/3"}));
 }
 
+TEST(Client, NextRequestBeginsAfterEndpointThatDidNotAnswer) {
+  FakeNode frozen([](const io::HttpRequest&) { return std::optional<io::HttpResponse>(); });
+  FakeNode healthy(put_done());
+  ClientOptions options;
+  options.endpoints = {frozen.endpoint(), healthy.endpoint()};
+  options.timeout = 1s;
+  Client client(options);
+  // A write without a session is sent only once.
+  const HttpRequestOut write{.method = io::HttpMethod::kPut, .target = "/kv/a"};
+  EXPECT_FALSE(client.send(write));
+  EXPECT_TRUE(client.send(write));
+}
+
 TEST(Client, RefusalOfResentWriteLeavesOutcomeUnknown) {
   const auto code_after = [](int status, bool resent) {
     const HttpReplyIn reply{
