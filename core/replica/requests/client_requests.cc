@@ -129,11 +129,12 @@ void ClientRequests::client_gone(const ReplicaState& replica, const ClientGone& 
   if (request == nullptr || request->only_frees) return;
   const bool reads = request->reads_lease || std::holds_alternative<Read>(request->body);
   if (!writes(*request) && !reads) return;
-  if (!gone.may_listen && !request->handed_over)
+  if (!gone.may_listen && !request->may_be_logged())
     return reply(gone.id, NotApplied{Refusal::kOverloaded}, replica.now);
   const Duration grace = gone.may_listen ? replica.options.leader_wait : Duration();
   request->wanted_until = std::min(request->wanted_until, replica.now + grace);
-  if (request->sequence != 0) withdrawals_.set(gone.id, request->wanted_until);
+  if (std::holds_alternative<Forwarded>(request->stage))
+    withdrawals_.set(gone.id, request->wanted_until);
 }
 
 const ClientRequests::Request* ClientRequests::find(RequestId id) const {
@@ -164,7 +165,8 @@ std::optional<ClientRequests::Unsent> ClientRequests::take_unsent(const ReplicaS
     if (!queued_.is_ahead_of(sender, request.lane) && is_open(replica, request.lane))
       return hand_over(id, request, replica.now);
     queued_.push({id.value(), sender, request.lane, request.cost.work});
-    request.queued_at = replica.now;
+    request.stage = AwaitsTurn{};
+    request.wait = {replica.now};
     // A write that is sent at the last moment would have an unknown outcome.
     expire_by(id, request.deadline - (request.deadline - replica.now) / 4);
   }
@@ -182,7 +184,7 @@ std::optional<ClientRequests::Unsent> ClientRequests::take_due(Lane lane, Instan
 }
 
 ClientRequests::Unsent ClientRequests::hand_over(RequestId id, Request& request, Instant now) {
-  request.handed_over = true;
+  request.stage = HandedOver{};
   request.ticket = window_.enter(request.command_bytes(), now);
   set_expiry(id, request, request.deadline);
   return {{std::get<raft::Proposal>(request.body), request.caller, request.lane, request.cost}, id};
@@ -190,7 +192,8 @@ ClientRequests::Unsent ClientRequests::hand_over(RequestId id, Request& request,
 
 void ClientRequests::forwarded(RequestId id, std::uint64_t sequence) {
   Request& request = *requests_.find(id.value());
-  request.sequence = sequence;
+  ANCHOR_ASSERT(request.may_be_logged());
+  request.stage = Forwarded{sequence};
   sent_work_[request.lane] += request.cost.work;
   if (request.wanted_until != Instant::max()) withdrawals_.set(id, request.wanted_until);
   // The writes behind it would wait at the leader, and keep other clients' from being sent.
@@ -198,7 +201,8 @@ void ClientRequests::forwarded(RequestId id, std::uint64_t sequence) {
 }
 
 void ClientRequests::end_forwarding(RequestId id, Request& request) {
-  if (std::exchange(request.sequence, 0) == 0) return;
+  if (!std::holds_alternative<Forwarded>(request.stage)) return;
+  request.stage = HandedOver{};
   sent_work_[request.lane] -= request.cost.work;
   withdrawals_.erase(id);
   if (request.lane == Lane::kLong) queued_.resume();
@@ -208,7 +212,7 @@ std::optional<std::uint64_t> ClientRequests::take_unwanted(Instant now) {
   if (withdrawals_.next().value_or(Instant::max()) > now) return std::nullopt;
   const RequestId id = withdrawals_.first();
   withdrawals_.erase(id);
-  return find(id)->sequence;
+  return std::get<Forwarded>(find(id)->stage).sequence;
 }
 
 void ClientRequests::leader_changed() {
@@ -224,7 +228,7 @@ void ClientRequests::await_leader(const ReplicaState& replica, RequestId id) {
     return reply(id, NotApplied{Refusal::kOverloaded}, replica.now);
   end_forwarding(id, request);
   window_.cancel(request.ticket);
-  request.handed_over = false;
+  request.stage = AwaitsLeader{};
   set_expiry(id, request, std::min(request.deadline, replica.now + replica.leader_wait()));
   (writes(request) ? unsent_writes_ : unsent_others_).push_back(id);
 }
@@ -253,7 +257,7 @@ bool ClientRequests::send_plain(RequestId id, Request& request, Instant now) {
   request.cost.saved_bytes = 0;
   bytes_.add(request.caller.sender, request.counted_bytes());
   window_.cancel(request.ticket);
-  request.handed_over = false;
+  request.stage = AwaitsLeader{};
   unsent_writes_.push_back(id);
   return true;
 }
@@ -264,8 +268,8 @@ void ClientRequests::reply(RequestId id, Outcome&& outcome, Instant now) {
   Duration queued{};
   if (found != nullptr) {
     if (!std::holds_alternative<NotApplied>(outcome) || !writes(*found)) work = found->cost.work;
-    if (found->queued_at) queued = work > 0 ? found->queued : now - *found->queued_at;
-    if (found->queued_at && !found->handed_over && writes(*found))
+    if (found->wait) queued = work > 0 ? found->wait->took : now - found->wait->began;
+    if (std::holds_alternative<AwaitsTurn>(found->stage) && writes(*found))
       queued_.erase(id.value(), found->caller.sender, found->lane);
     end_forwarding(id, *found);
     if (std::holds_alternative<NotApplied>(outcome)) window_.cancel(found->ticket);
@@ -283,7 +287,7 @@ void ClientRequests::reply(RequestId id, Outcome&& outcome, Instant now) {
 void ClientRequests::refuse_waiting(Instant now) {
   for (const std::uint64_t id : requests_.ids()) {
     const Request& request = *requests_.find(id);
-    if (request.handed_over || request.administers()) continue;
+    if (request.may_be_logged() || request.administers()) continue;
     reply(RequestId(id), NotApplied{Refusal::kStateDistrusted}, now);
   }
   locks_.distrust(now);
@@ -329,14 +333,17 @@ void ClientRequests::expire_at_deadline(RequestId id) {
 }
 
 void ClientRequests::await_work(RequestId id, Instant now) {
-  requests_.find(id.value())->queued_at = now;
+  Request& request = *requests_.find(id.value());
+  request.stage = AwaitsTurn{};
+  request.wait = {now};
   expire_at_deadline(id);
 }
 
 const ClientRequests::Request* ClientRequests::take_turn(RequestId id, Instant now) {
   Request* request = requests_.find(id.value());
   if (request == nullptr) return nullptr;
-  request->queued = now - request->queued_at.value_or(now);
+  ANCHOR_ASSERT(std::holds_alternative<AwaitsTurn>(request->stage));
+  request->wait->took = now - request->wait->began;
   if (now <= std::min(request->wanted_until, request->deadline)) return request;
   reply(id, NotApplied{Refusal::kOverloaded}, now);
   return nullptr;
@@ -347,9 +354,9 @@ void ClientRequests::expire(const ReplicaState& replica) {
     const RequestId id = expiries_.front().second;
     const Request& request = *find(id);
     const bool lacks_leader = writes(request) && (!replica.leader || replica.raft.transferring());
-    const NotApplied refused{request.queued_at && !lacks_leader ? Refusal::kOverloaded
-                                                                : Refusal::kNoLeader};
-    reply(id, request.handed_over ? Outcome{OutcomeUnknown{}} : Outcome{refused}, replica.now);
+    const NotApplied refused{request.wait && !lacks_leader ? Refusal::kOverloaded
+                                                           : Refusal::kNoLeader};
+    reply(id, request.may_be_logged() ? Outcome{OutcomeUnknown{}} : Outcome{refused}, replica.now);
   }
   for (std::deque<RequestId>* unsent : {&unsent_writes_, &unsent_others_}) {
     forget_answered(*unsent, [&](auto answered) { std::erase_if(*unsent, answered); });

@@ -35,6 +35,24 @@ struct LeaderRequest {
 // Requests for locks are served by `Locks`, which is itself a client, with requests of its own.
 class ClientRequests {
  public:
+  // The stages of a request. A proposal that was certainly not applied returns to the first.
+  struct AwaitsLeader {};
+  // A write waits for its lane, or a read for its share of a step's work.
+  struct AwaitsTurn {};
+  // This server has proposed it, or a leader that is no longer the present one has got it.
+  struct HandedOver {};
+  // The present leader has it from this follower, under this number.
+  struct Forwarded {
+    std::uint64_t sequence = 0;
+  };
+  using Stage = std::variant<AwaitsLeader, AwaitsTurn, HandedOver, Forwarded>;
+
+  // The latest time in the stage AwaitsTurn, which the answer reports.
+  struct Wait {
+    Instant began;
+    Duration took{};
+  };
+
   struct Request {
     // A proposal for the leader, or a read.
     std::variant<raft::Proposal, Read> body{};
@@ -42,8 +60,7 @@ class ClientRequests {
     Caller caller{};
     // When the request is given up and answered; never after `deadline`.
     Instant expires{};
-    // Whether the proposal may be in a log. If so, a timeout is reported as OutcomeUnknown.
-    bool handed_over = false;
+    Stage stage{};
     // Whether it is a command that may release a lock.
     bool only_frees = false;
     // Whether it is a query that does not renew its lease.
@@ -51,17 +68,17 @@ class ClientRequests {
     Lane lane = Lane::kNoCommand;
     // What a command may cost, or what a read has cost so far.
     kv::Cost cost{};
-    // Its number while the present leader has it from this follower; otherwise zero.
-    std::uint64_t sequence = 0;
-    // When it began to wait for its turn, and how long that took.
-    std::optional<Instant> queued_at{};
-    Duration queued{};
+    std::optional<Wait> wait{};
     // It is dropped if its turn comes later.
     Instant wanted_until = Instant::max();
     // As in ClientRequest.
     kv::SharedDictionary dictionary{};
     WriteWindow::Ticket ticket{};
 
+    // Returns whether the proposal may be in a log. If so, a timeout is reported as OutcomeUnknown.
+    bool may_be_logged() const {
+      return std::holds_alternative<HandedOver>(stage) || std::holds_alternative<Forwarded>(stage);
+    }
     bool administers() const {
       const auto* proposal = std::get_if<raft::Proposal>(&body);
       return proposal != nullptr && std::holds_alternative<raft::AdminRequest>(*proposal);
@@ -91,7 +108,7 @@ class ClientRequests {
   // command again with plain values instead.
   void answer(RequestId id, Outcome&& outcome, Instant now);
 
-  // Returns the next proposal for the leader and marks it `handed_over`; nullopt if none may be
+  // Returns the next proposal for the leader in the stage HandedOver; nullopt if none may be
   // sent now. Lease queries and administrators' requests go before writes: they are not throttled,
   // and a membership change may end the throttling.
   std::optional<Unsent> take_unsent(const ReplicaState& replica);
