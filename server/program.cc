@@ -15,6 +15,7 @@
 #include "io/system/crash_message.h"
 #include "server/node/replica_sizes.h"
 #include "server/options/options.h"
+#include "server/process/exit_codes.h"
 #include "server/process/memory_watch.h"
 #include "server/process/server_log.h"
 #include "server/process/signals.h"

@@ -6,8 +6,6 @@
 #include <utility>
 
 #include "core/base/program_version.h"
-#include "core/base/text.h"
-#include "core/codec/founding_codec.h"
 #include "core/raft/waits.h"
 #include "io/net/host_port.h"
 #include "server/access/root_token.h"
@@ -18,8 +16,9 @@
 #include "server/process/descriptors.h"
 #include "server/process/exit_codes.h"
 #include "server/process/system.h"
-#include "server/start/first_peer_urls.h"
+#include "server/start/member_files.h"
 #include "server/start/ports.h"
+#include "server/start/start_errors.h"
 
 namespace anchor::server {
 namespace {
@@ -41,23 +40,25 @@ Server::Server(const Options& options, StartUp start_up, MemoryWatch& memory, Lo
       io_threads_(std::min(options.io_threads.value_or(default_io_threads()),
                            most_io_threads(descriptor_limit_))),
       directory_(std::move(start_up.directory)),
-      admission_(loop_.get(), options, id_, log, connection_log_,
-                 {.answer_founder = std::bind_front(&Server::answer_founder, this),
-                  .standing = [this] { return standing(); },
-                  .shuts_down = [this] { return shutdown_.begun(); },
-                  .accepts_hosts = [this] { return tls_.certificates().accepts_hosts(); }}),
+      admission_(loop_.get(), options, id_, log, connection_log_, peer_handlers()),
       transport_(port_, {.seed = fresh_seed()}, admission_),
       clients_(loop_.get(), client_port_options(), options, id_, log, client_handlers()),
       tls_(loop_.get(), std::move(start_up.certificates), options, transport_, clients_.http(),
            log),
-      phase_(std::move(start_up.beginning)),
+      phase_(phase_before(std::move(start_up.beginning), phase_context())),
       turns_(loop_.get(), [this] { return turn(); }),
       tick_timer_(loop_.get(), [this] { tick(); }),
       shutdown_(loop_.get(), {}, shutdown_steps()) {}
 
-Node* Server::node() const {
-  const auto* member = std::get_if<AsMember>(&phase_);
-  return member != nullptr ? member->node.get() : nullptr;
+PeerAdmission::Handlers Server::peer_handlers() {
+  return {
+      .answer_founder = [this](const Bytes& request) { return phase_->answer_founder(request); },
+      .answer_repair = [this](const auto& question,
+                              const auto& reply) { phase_->answer_repair(question, reply); },
+      .standing = [this] { return phase_->standing(); },
+      .members = [this] { return phase_ ? phase_->members() : nullptr; },
+      .shuts_down = [this] { return shutdown_.begun(); },
+      .accepts_hosts = [this] { return tls_.certificates().accepts_hosts(); }};
 }
 
 ClientPort::Options Server::client_port_options() {
@@ -97,7 +98,7 @@ HttpService::Handlers Server::client_handlers() {
           .tls = [this] { return tls_.status(); },
           .warnings = [this] { return warnings(); },
           .repairs = [this] { return repairs(); },
-          .takeover = [this] { return takeover_progress(); }};
+          .takeover = [this] { return phase_ ? phase_->status().takeover : std::nullopt; }};
 }
 
 // --- Running ------------------------------------------------------------------------------------
@@ -165,67 +166,47 @@ void Server::begin() {
                               if (!shutdown_.begun()) shutdown_.begin();
                             }});
   tls_.start();
-  Beginning beginning = std::get<Beginning>(std::move(phase_));
-  transport_.schemes() = first_peer_schemes(options_, beginning);
-  if (auto* resume = std::get_if<ResumeMember>(&beginning)) {
-    become_member(std::move(resume->opened)).addresses->register_address();
-  } else if (auto* join = std::get_if<JoinCluster>(&beginning)) {
-    become_joiner(std::move(*join));
-  } else if (auto* damaged = std::get_if<RepairMember>(&beginning)) {
-    become_repairer(std::move(*damaged));
-  } else if (auto* takeover = std::get_if<TakeOver>(&beginning)) {
-    phase_ = std::make_unique<TakeoverPhase>(loop_.get(), std::move(*takeover), options_,
-                                             directory_, transport_, log_);
-    std::get<InTakeover>(phase_)->start();
-  } else if (auto* forced = std::get_if<ForceCluster>(&beginning)) {
-    phase_ = std::make_unique<ForcedRecovery>(loop_.get(), std::move(*forced), options_, directory_,
-                                              transport_, log_);
-    std::get<InRecovery>(phase_)->start();
-  } else {
-    become_founder(std::move(std::get<FoundCluster>(beginning)));
-  }
+  phase_->start();
+  advance_phase();
 }
 
 // All inputs that have arrived form one step, and its output is sent. Returns whether the next turn
 // must follow directly, for example because requests that waited in a connection now have room.
 bool Server::turn() {
   port_.drain();
-  if (!shutdown_.closes()) advance_phase();
-  auto* member = std::get_if<AsMember>(&phase_);
-  if (member != nullptr) {
-    member->node->turn();
+  if (phase_ && !shutdown_.closes()) advance_phase();
+  if (node_) {
+    node_->turn();
     admission_.turn();
-    member->addresses->turn();
+    addresses_->turn();
   }
-  tls_.follow_rules(node(), is_new());
+  tls_.follow_rules(node_.get(), phase_ && phase_->status().is_new);
   // Messages leave first, so that the other servers work while this one answers its clients.
   port_.drain();
   clients_.turn(io::loop_time(loop_.get()));
   port_.drain();
   connection_log_.turn();
   if (shutdown_.closes()) return false;
-  return (member != nullptr && member->node->has_inputs()) || clients_.has_work();
+  return (node_ && node_->has_inputs()) || clients_.has_work();
 }
 
 void Server::tick() {
   clients_.tick();
   tls_.tick();
   if (options_.as_etcd && !shutdown_.begun()) follow_etcd_lifecycle();
-  if (history_.mending() && node() != nullptr && !node()->mends() && directory_.is_at_its_path())
+  if (history_.mending() && node_ && !node_->mends() && directory_.is_at_its_path())
     history_.set_mending(false);
   const Instant now = io::loop_time(loop_.get());
-  if (node() != nullptr && node()->replica().data_age() &&
-      quota_.follow(now, node()->settings().quota_bytes))
+  if (node_ && node_->replica().data_age() && quota_.follow(now, node_->settings().quota_bytes))
     log_.warn(quota_.warning()->text + ": " + quota_.warning()->next);
   if (const auto diagnosis = clients_.diagnosis()) {
     return service_manager_.alive(now, diagnosis->verdict());
   }
-  service_manager_.alive(
-      now, node() != nullptr ? "removed from the cluster" : *health().front().failure);
+  service_manager_.alive(now, node_ ? "removed from the cluster" : *health().front().failure);
 }
 
 void Server::reload() {
-  const bool has_token = node() != nullptr && install_root_token(options_.dir, *node(), log_);
+  const bool has_token = node_ && install_root_token(options_.dir, *node_, log_);
   if (options_.tls.has_certificates()) return tls_.reload(true);
   if (has_token) return;
   log_.warn("received SIGHUP: nothing was reloaded; restart this server to apply new options");
@@ -233,11 +214,11 @@ void Server::reload() {
 
 // An alarm does not delay the readiness: systemd would end the server that must clear it.
 void Server::follow_etcd_lifecycle() {
-  if (node() == nullptr) return;
+  if (!node_) return;
   const auto fails = [](const HealthCheck& check) { return check.failure && !check.bearable; };
   if (!service_manager_.is_ready() && std::ranges::none_of(health(), fails))
     service_manager_.ready();
-  if (!node()->removed()) return;
+  if (!node_->removed()) return;
   log_.warn(
       "shutting down: this member was removed from its cluster. To join again, empty the "
       "whole directory " +
@@ -248,20 +229,11 @@ void Server::follow_etcd_lifecycle() {
 
 std::vector<HealthCheck> Server::health() const {
   std::vector<HealthCheck> checks;
-  if (node() != nullptr) {
-    checks = health_of(*node());
+  if (node_) {
+    checks = health_of(*node_);
     admission_.amend(*std::ranges::find(checks, "member", &HealthCheck::name));
-  } else if (const auto ongoing = repairs().ongoing) {
-    checks.push_back({.name = "member", .failure = "being repaired: " + *ongoing});
-  } else if (const auto progress = takeover_progress()) {
-    checks.push_back({.name = "member", .failure = "taking over from etcd: " + *progress});
-  } else if (std::holds_alternative<InRecovery>(phase_)) {
-    checks.push_back({.name = "member", .failure = "recovering for --force-new-cluster"});
   } else {
-    const bool joins = std::holds_alternative<AsJoiner>(phase_);
-    checks.push_back(
-        {.name = "member",
-         .failure = joins ? "waiting to join a cluster" : "waiting to create a cluster"});
+    checks.push_back({.name = "member", .failure = phase_->status().why_not_ready});
   }
   checks.push_back({.name = "shutdown"});
   if (shutdown_.begun()) checks.back().failure = "shutting down";
@@ -274,23 +246,22 @@ std::vector<monitor::Warning> Server::warnings() const {
   std::ranges::move(tls_warnings(options_), std::back_inserter(all));
   std::ranges::move(tls_warnings(transport_), std::back_inserter(all));
   if (auto damage = history_.warning(unix_seconds())) all.push_back(*std::move(damage));
-  const auto* member = std::get_if<AsMember>(&phase_);
-  if (member == nullptr || !member->addresses) return all;
-  if (const auto why = member->node->no_leader(); why && !why->damaged.empty()) {
+  if (!addresses_) return all;
+  if (const auto why = node_->no_leader(); why && !why->damaged.empty()) {
     all.push_back({"gets no vote from " + raft::names_of(why->damaged) + ", whose data is damaged",
                    std::string(raft::kMajorityDamagedAdvice)});
   }
-  if (auto vanished = member->node->files().warning()) all.push_back(*std::move(vanished));
+  if (auto vanished = node_->files().warning()) all.push_back(*std::move(vanished));
   if (quota_.warning()) all.push_back(*quota_.warning());
   if (auto doubt = admission_.doubt_about_cluster()) all.push_back({*std::move(doubt)});
-  if (!member->addresses->refusal().empty()) {
-    all.push_back({member->addresses->refusal(), "correct its --advertise and --http-advertise"});
+  if (!addresses_->refusal().empty()) {
+    all.push_back({addresses_->refusal(), "correct its --advertise and --http-advertise"});
   }
-  if (member->node->snapshots().fails()) {
+  if (node_->snapshots().fails()) {
     all.push_back({"cannot save a snapshot, so its log grows",
                    "check its disk; 'anchorctl events' has the error"});
   }
-  if (member->node->access().enabled() && !options_.tls.authenticates_peers()) {
+  if (node_->access().enabled() && !options_.tls.authenticates_peers()) {
     all.push_back(
         {open_peer_port_warning(options_.tls), "set up TLS: see docs/operate/tls.md", true});
   }
@@ -300,63 +271,30 @@ std::vector<monitor::Warning> Server::warnings() const {
 NodeStatus::Repairs Server::repairs() const {
   NodeStatus::Repairs known{.recent = history_.recent_count(unix_seconds())};
   if (const RepairHistory::Case* last = history_.last()) known.last = last->text;
-  if (const auto* phase = std::get_if<AsRepairer>(&phase_)) {
-    known.ongoing = phase->repairer->progress();
-    known.only_doubts = phase->repairer->only_doubts();
+  if (phase_) {
+    const Phase::Status status = phase_->status();
+    known.ongoing = status.repair;
+    known.only_doubts = status.only_doubts;
   }
-  if (node() != nullptr && node()->raft().state().hard_state.log_end_unknown)
-    known.ongoing = kLogBeingReplaced;
+  if (node_ && node_->raft().state().hard_state.log_end_unknown) known.ongoing = kLogBeingReplaced;
   return known;
 }
 
-std::optional<std::string> Server::takeover_progress() const {
-  const auto* takeover = std::get_if<InTakeover>(&phase_);
-  return takeover != nullptr ? std::optional((*takeover)->progress()) : std::nullopt;
+// --- Becoming a member --------------------------------------------------------------------------
+
+PhaseContext Server::phase_context() {
+  return {loop_.get(), options_, id_, directory_, tls_.certificates(), transport_, history_, log_};
 }
 
-// --- Phases -------------------------------------------------------------------------------------
-
-void Server::become_founder(FoundCluster beginning) {
-  auto& phase = phase_.emplace<AsFounder>(AsFounder{});
-  phase.founder = std::make_unique<Founder>(
-      loop_.get(), std::move(beginning), directory_, transport_, log_,
-      Founder::Handlers{
-          .founded = [&phase](const FoundingProposal& proposal) { phase.founded = proposal; },
-          .must_join = [&phase] { phase.must_join = true; },
-          .exit = std::bind_front(exit_with, std::ref(log_))});
-  phase.founder->start();
-}
-
-// A certificate for a host does not prove an id. And an etcd never adds itself, so its users do
-// not expect that of a wrong --initial-cluster.
-bool Server::is_placed_by_operator() const {
-  return tls_.certificates().names_only_host() || !options_.advertise_peer_urls.empty();
-}
-
-void Server::become_joiner(JoinCluster beginning) {
-  log_.info("asking to join the cluster of --peers");
-  if (const auto marked = mark_etcd_data(options_, directory_); !marked)
-    exit_with(log_, kExitStorage, with_advice(marked.error()));
-  std::get<raft::AddServer>(beginning.options.request.request).only_if_added =
-      is_placed_by_operator();
-  const auto rejected = [this](const std::string& why) {
-    exit_with(log_, kExitIdentity,
-              why + ": run 'anchorctl member remove " + id_ + "', then start this server again");
-  };
-  auto& phase = phase_.emplace<AsJoiner>(AsJoiner{});
-  phase.joiner = std::make_unique<Joiner>(
-      loop_.get(), std::move(beginning.options), "joining", transport_, log_,
-      Joiner::Handlers{.joined = [&phase](const Joined& joined) { phase.joined = joined; },
-                       .rejected = rejected});
-  phase.joiner->start();
-}
-
-void Server::become_repairer(RepairMember beginning) {
-  if (beginning.directory->repair().damage().has_access_control) clients_.withhold_rights();
-  auto repairer = std::make_unique<Repairer>(loop_.get(), std::move(beginning), options_,
-                                             directory_, transport_, history_, log_);
-  admission_.set_repairer(repairer.get());
-  phase_.emplace<AsRepairer>(std::move(repairer)).repairer->start();
+// Runs between the phase's callbacks, which must not destroy it.
+void Server::advance_phase() {
+  std::optional<Beginning> next = phase_->take_next();
+  if (!next) return;
+  phase_.reset();
+  if (auto* member = std::get_if<ResumeMember>(&*next)) return become_member(std::move(*member));
+  phase_ = phase_for(*std::move(next), phase_context());
+  if (phase_->status().withholds_rights) clients_.withhold_rights();
+  phase_->start();
 }
 
 Node::Handlers Server::node_handlers() {
@@ -378,21 +316,12 @@ Node::Handlers Server::node_handlers() {
           }};
 }
 
-Server::AsMember& Server::become_member(io::OpenedLogStore opened) {
-  if (const auto fits = tls_.set_accepts_hosts(accepts_hosts(opened.recovered)); !fits)
+void Server::become_member(ResumeMember member) {
+  io::OpenedLogStore& opened = member.opened;
+  const bool accepts_hosts = start::summary_of(opened.recovered).accepts_hosts;
+  if (const auto fits = tls_.set_accepts_hosts(accepts_hosts); !fits)
     exit_with(log_, kExitUsage, "TLS: " + fits.error().message);
-  // Never zero, which stands for an older version without start numbers.
-  opened.recovered.start_number = fresh_seed() | 1;
-  if (const auto stored = forget_other_histories(options_, opened, log_); !stored) {
-    exit_with(log_, kExitStorage, with_advice(stored.error()));
-  }
-  if (const auto marked = keep_etcd_out(options_, directory_); !marked)
-    exit_with(log_, kExitStorage, with_advice(marked.error()));
-  if (options_.force_new_cluster)
-    log_.warn("remove --force-new-cluster: it acts again only after a start without it");
-  if (const auto ignored = ignored_etcd_folder(options_)) log_.warn(*ignored);
-  log_recovery(opened, history_, log_);
-  io::give_up_damaged_snapshots(directory_, opened);
+  prepare_member(member, phase_context());
   if (opened.recovered.features.access_index != raft::Index() &&
       !options_.tls.authenticates_peers()) {
     log_.warn(open_peer_port_warning(options_.tls));
@@ -406,88 +335,16 @@ Server::AsMember& Server::become_member(io::OpenedLogStore opened) {
       .disk_reserve_bytes = options_.disk_reserve_bytes,
       .directory = options_.dir,
       .advertise = options_.advertise};
-  auto& phase = phase_.emplace<AsMember>(AsMember{});
-  phase.node = std::make_unique<Node>(loop_.get(), options, directory_, std::move(opened),
-                                      transport_, memory_, log_, node_handlers());
-  Node& member = *phase.node;
-  admission_.set_node(member);
-  clients_.set_node(member, transport_, directory_);
-  if (const auto warning = lone_server_warning(options_, member.raft().configuration())) {
+  node_ = std::make_unique<Node>(loop_.get(), options, directory_, std::move(opened), transport_,
+                                 memory_, log_, node_handlers());
+  admission_.set_node(*node_);
+  clients_.set_node(*node_, transport_, directory_);
+  if (const auto warning = lone_server_warning(options_, node_->raft().configuration()))
     log_.warn(*warning);
-  }
-  phase.addresses = std::make_unique<AddressChange>(loop_.get(), options_, is_placed_by_operator(),
-                                                    member, admission_, transport_, log_);
-  return phase;
-}
-
-void Server::advance_phase() {
-  const auto* founder = std::get_if<AsFounder>(&phase_);
-  const auto* joiner = std::get_if<AsJoiner>(&phase_);
-  if (founder != nullptr && founder->must_join) {
-    join_instead();
-  } else if (founder != nullptr && founder->founded) {
-    const FoundingProposal& proposal = *founder->founded;
-    auto opened = store_founder(directory_, id_, proposal);
-    if (!opened) exit_with(log_, kExitStorage, opened.error().message);
-    log_.info("created a cluster with " + std::to_string(proposal.founders.size()) + " servers",
-              Fields().add("feature_level", proposal.feature_level));
-    if (proposal.founders.size() == 1) {
-      log_.warn("this cluster has only one server: if its disk is lost, all data is lost");
-    }
-    // This server may have moved since it accepted the proposal.
-    become_member(std::move(*opened)).addresses->register_address();
-  } else if (joiner != nullptr && joiner->joined) {
-    auto opened = store_joiner(directory_, *joiner->joined);
-    if (!opened) exit_with(log_, kExitStorage, opened.error().message);
-    log_.info("joined a cluster of " +
-              std::to_string(joiner->joined->configuration->members.size()) + " servers");
-    become_member(std::move(*opened));
-  } else if (const auto* damaged = std::get_if<AsRepairer>(&phase_)) {
-    auto opened = damaged->repairer->take_opened();
-    if (!opened) return;
-    admission_.set_repairer(nullptr);
-    become_member(*std::move(opened)).addresses->register_address();
-  } else {
-    advance_from_etcd();
-  }
-}
-
-void Server::advance_from_etcd() {
-  std::optional<io::OpenedLogStore> opened;
-  if (const auto* takeover = std::get_if<InTakeover>(&phase_)) {
-    if ((*takeover)->must_join()) return join_instead();
-    opened = (*takeover)->take_opened();
-  } else if (const auto* recovery = std::get_if<InRecovery>(&phase_)) {
-    opened = (*recovery)->take_opened();
-  }
-  if (opened) become_member(*std::move(opened)).addresses->register_address();
-}
-
-void Server::join_instead() {
-  auto joining = begin_joining(options_, directory_);
-  if (!joining) exit_with(log_, joining.error().code, trimmed(joining.error().text));
-  become_joiner(std::move(*joining));
-}
-
-Standing Server::standing() const {
-  if (const auto* takeover = std::get_if<InTakeover>(&phase_)) return (*takeover)->standing();
-  if (std::holds_alternative<InRecovery>(phase_)) return OtherStanding::kForcing;
-  return std::holds_alternative<AsRepairer>(phase_) ? OtherStanding::kDamaged
-                                                    : OtherStanding::kEmpty;
-}
-
-Bytes Server::answer_founder(const Bytes& message) {
-  if (auto* phase = std::get_if<AsFounder>(&phase_)) return phase->founder->answer(message);
-  const bool damaged = std::holds_alternative<AsRepairer>(phase_);
-  const char* state = damaged                                    ? " is being repaired"
-                      : std::holds_alternative<AsJoiner>(phase_) ? " is about to join a cluster"
-                                                                 : " has the data of a cluster";
-  return codec::encode_founding_reply(FoundingRefused{id_ + state});
-}
-
-bool Server::is_new() const {
-  return std::holds_alternative<AsFounder>(phase_) || std::holds_alternative<AsJoiner>(phase_) ||
-         std::holds_alternative<AsRepairer>(phase_) || std::holds_alternative<InTakeover>(phase_);
+  addresses_ = std::make_unique<AddressChange>(loop_.get(), options_,
+                                               phase_context().is_placed_by_operator(), *node_,
+                                               admission_, transport_, log_);
+  if (member.may_have_moved) addresses_->register_address();
 }
 
 // --- Shutdown -----------------------------------------------------------------------------------
@@ -501,21 +358,20 @@ Shutdown::Steps Server::shutdown_steps() {
 }
 
 bool Server::hand_over(Shutdown::Done done) {
-  if (node() == nullptr || !node()->raft().is_leader()) return false;
+  if (!node_ || !node_->raft().is_leader()) return false;
   // A transfer takes at most an election timeout and a vote, unless the disk or the loop is stuck.
-  const raft::State& state = node()->raft().state();
+  const raft::State& state = node_->raft().state();
   shutdown_.set_hand_over_time(2 * (state.timeout + raft::wait_for_votes(state)));
-  node()->submit(
-      raft::TransferLeadership{}, Caller::server(),
-      [this, done = std::move(done)](const Outcome& outcome) {
-        if (const auto* answered = std::get_if<AdminDone>(&outcome)) {
-          const auto* to = std::get_if<raft::LeadershipTransferred>(&answered->answer);
-          if (to != nullptr) log_.info("handed leadership over to " + to->leader.name());
-        } else {
-          log_.warn("cannot hand leadership over; the other servers will elect a leader");
-        }
-        done();
-      });
+  node_->submit(raft::TransferLeadership{}, Caller::server(),
+                [this, done = std::move(done)](const Outcome& outcome) {
+                  if (const auto* answered = std::get_if<AdminDone>(&outcome)) {
+                    const auto* to = std::get_if<raft::LeadershipTransferred>(&answered->answer);
+                    if (to != nullptr) log_.info("handed leadership over to " + to->leader.name());
+                  } else {
+                    log_.warn("cannot hand leadership over; the other servers will elect a leader");
+                  }
+                  done();
+                });
   return true;
 }
 
@@ -531,16 +387,9 @@ void Server::close() {
       });
     });
   };
-  if (auto* founder = std::get_if<AsFounder>(&phase_)) founder->founder->stop();
-  if (auto* joiner = std::get_if<AsJoiner>(&phase_)) joiner->joiner->stop();
-  if (auto* damaged = std::get_if<AsRepairer>(&phase_))
-    return damaged->repairer->close(close_ports);
-  if (auto* takeover = std::get_if<InTakeover>(&phase_)) return (*takeover)->close(close_ports);
-  if (auto* recovery = std::get_if<InRecovery>(&phase_)) return (*recovery)->close(close_ports);
-  auto* member = std::get_if<AsMember>(&phase_);
-  if (member == nullptr) return close_ports();
-  member->addresses->stop();
-  member->node->close(close_ports);
+  if (phase_) return phase_->close(close_ports);
+  addresses_->stop();
+  node_->close(close_ports);
 }
 
 }  // namespace anchor::server

@@ -4,7 +4,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "io/loop/loop_handles.h"
@@ -13,7 +12,6 @@
 #include "io/storage/data_directory.h"
 #include "server/clients/http_service.h"
 #include "server/discovery/address_change.h"
-#include "server/discovery/joiner.h"
 #include "server/discovery/peer_admission.h"
 #include "server/node/node.h"
 #include "server/node/quota_check.h"
@@ -25,10 +23,8 @@
 #include "server/process/signals.h"
 #include "server/process/turns.h"
 #include "server/server_tls.h"
-#include "server/start/founder.h"
-#include "server/start/repairer.h"
+#include "server/start/phase.h"
 #include "server/start/start_up.h"
-#include "server/start/takeover_phase.h"
 
 namespace anchor::server {
 
@@ -43,32 +39,7 @@ class Server {
   bool run(const std::function<void()>& listening);
 
  private:
-  // With an empty data directory, a server is first a founder or a joiner, and with a damaged one
-  // a repairer. etcd's directory and --force-new-cluster have phases too. The results wait for
-  // turn(), since they arrive while these are running.
-  struct AsFounder {
-    std::unique_ptr<Founder> founder{};
-    std::optional<FoundingProposal> founded{};
-    bool must_join = false;
-  };
-  struct AsJoiner {
-    std::unique_ptr<Joiner> joiner{};
-    std::optional<Joined> joined{};
-  };
-  struct AsRepairer {
-    std::unique_ptr<Repairer> repairer{};
-  };
-  using InTakeover = std::unique_ptr<TakeoverPhase>;
-  using InRecovery = std::unique_ptr<ForcedRecovery>;
-  struct AsMember {
-    std::unique_ptr<Node> node{};
-    std::unique_ptr<AddressChange> addresses{};
-  };
-  using Phase =
-      std::variant<Beginning, AsFounder, AsJoiner, AsRepairer, InTakeover, InRecovery, AsMember>;
-
-  // Returns null unless this server is a member.
-  Node* node() const;
+  PeerAdmission::Handlers peer_handlers();
   ClientPort::Options client_port_options();
   HttpService::Handlers client_handlers();
   Node::Handlers node_handlers();
@@ -84,22 +55,11 @@ class Server {
   std::vector<HealthCheck> health() const;
   std::vector<monitor::Warning> warnings() const;
   NodeStatus::Repairs repairs() const;
-  std::optional<std::string> takeover_progress() const;
 
-  // --- Phases ---
-  void become_founder(FoundCluster beginning);
-  // Returns whether only an operator may add this server to a cluster, or change its address.
-  bool is_placed_by_operator() const;
-  void become_joiner(JoinCluster beginning);
-  void become_repairer(RepairMember beginning);
-  AsMember& become_member(io::OpenedLogStore opened);
+  // --- Becoming a member ---
+  PhaseContext phase_context();
   void advance_phase();
-  void advance_from_etcd();
-  void join_instead();
-  Standing standing() const;
-  Bytes answer_founder(const Bytes& message);
-  // Returns whether the server is on its way to a cluster whose settings it does not know.
-  bool is_new() const;
+  void become_member(ResumeMember member);
 
   // --- Shutdown ---
   bool hand_over(Shutdown::Done done);
@@ -124,7 +84,10 @@ class Server {
   io::PeerTransport transport_;
   HttpService clients_;
   ServerTls tls_;
-  Phase phase_;
+  // The server has either a phase, or the other two.
+  std::unique_ptr<Phase> phase_;
+  std::unique_ptr<Node> node_;
+  std::unique_ptr<AddressChange> addresses_;
   Turns turns_;
   io::Timer tick_timer_;
   Shutdown shutdown_;

@@ -261,11 +261,6 @@ Result<RecoveredMember> recover(const StoredMember& stored, SnapshotFiles& snaps
   return member;
 }
 
-Result<void> check_members_known(const raft::Recovered& recovered) {
-  if (recovered.configuration() != nullptr) return {};
-  return refusal("the list of members is missing: no entry of the log and no snapshot contains it");
-}
-
 Bytes encode_commit_index(raft::ClusterId cluster_id, raft::Index index) {
   return codec::encode_frame<proto::CommitIndex>(codec::kSmallBodyBytes, [&](auto builder) {
     builder.setClusterId(cluster_id.value());

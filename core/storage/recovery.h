@@ -80,10 +80,6 @@ struct RecoveredMember {
 Result<RecoveredMember> recover(const StoredMember& stored, SnapshotFiles& snapshots,
                                 const LogReplay::Options& replay = {});
 
-// Returns an error if neither the log nor a snapshot lists the members. The server cannot start
-// then.
-Result<void> check_members_known(const raft::Recovered& recovered);
-
 // Encode and decode StoredMember::commit_index.
 Bytes encode_commit_index(raft::ClusterId cluster_id, raft::Index index);
 Result<raft::Index> decode_commit_index(raft::ClusterId cluster_id, const Bytes& record);

@@ -90,7 +90,7 @@ Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots, const Re
     damage.push_back(cause_of(member.error()));
     member = recover_intact_part(std::move(stored), snapshots, replay);
   }
-  if (!member || !check_members_known(member->raft)) {
+  if (!member || !member->raft.configuration()) {
     return failure(damage.empty() ? "the list of members is missing" : damage.front());
   }
   for (const DamagedSnapshot& file : member->damaged_snapshots) {

@@ -172,6 +172,11 @@ Result<std::optional<Bytes>> read_snapshot(SnapshotFiles& files, raft::LogPositi
   return std::unexpected(piece.error());
 }
 
+Result<void> remove_unfinished_snapshots(SnapshotFiles& files) {
+  const auto names = files.list();
+  return names ? remove_unfinished(files, *names) : std::unexpected(names.error());
+}
+
 Result<RecoveredSnapshots> recover_snapshots(SnapshotFiles& files, raft::ClusterId cluster_id) {
   const auto names = files.list();
   if (!names) return std::unexpected(names.error());

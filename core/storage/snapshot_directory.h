@@ -92,6 +92,8 @@ struct RecoveredSnapshots {
   std::vector<SnapshotFile> files;
   std::vector<DamagedSnapshot> damaged;
 };
+// Makes all snapshots durable, and removes unfinished ones.
+Result<void> remove_unfinished_snapshots(SnapshotFiles& files);
 // Call at start. Removes unfinished files and reads the newest undamaged snapshot. The returned
 // snapshots are durable.
 Result<RecoveredSnapshots> recover_snapshots(SnapshotFiles& files, raft::ClusterId cluster_id);

@@ -35,7 +35,7 @@ Result<void> give_up_log(const DataDirectory& directory, const codec::StableStat
     return std::unexpected(copy.error());
   const std::string folder = directory.path_of(kGivenUpFolder);
   Result<void> done = make_given_up_folder(directory);
-  if (done) done = move_aside(directory.path_of(db::kDatabaseFile), folder);
+  if (done) done = move_aside(directory.path_of(kDatabaseFile), folder);
   if (done) done = move_aside(directory.path_of(wal::kFileName), folder);
   if (!done) return done;
   done = db::write_new_database(directory.path(), state, [&](const LmdbTransaction& transaction) {
@@ -49,7 +49,7 @@ Result<void> give_up_log(const DataDirectory& directory, const codec::StableStat
 
 // Returns the database, or why it is damaged. An error says nothing about its contents.
 Result<std::variant<Lmdb, std::string>> open_if_intact(const std::string& path) {
-  const auto checked = check_lmdb_file(path);
+  const auto checked = check_lmdb_file(path, LmdbMetaPages::kLeave);
   if (!checked) {
     if (const auto* damage = std::get_if<LmdbDamage>(&checked.error())) return damage->message;
     return std::unexpected(std::get<Error>(checked.error()));
@@ -67,9 +67,7 @@ Result<std::variant<Lmdb, std::string>> open_if_intact(const std::string& path) 
 Result<std::unique_ptr<DamagedDirectory>> DamagedDirectory::open(const std::string& path,
                                                                  const raft::ServerId& expected_id,
                                                                  Duration grace) {
-  Result<SnapshotFiles> snapshots = SnapshotFiles::open(path);
-  if (!snapshots) return std::unexpected(snapshots.error());
-  std::unique_ptr<DamagedDirectory> opened(new DamagedDirectory(*std::move(snapshots)));
+  std::unique_ptr<DamagedDirectory> opened(new DamagedDirectory(path));
   Result<storage::StoredMember> stored = opened->read(path);
   if (!stored) return std::unexpected(stored.error());
   stored->expected_id = expected_id;
@@ -79,11 +77,19 @@ Result<std::unique_ptr<DamagedDirectory>> DamagedDirectory::open(const std::stri
   return opened;
 }
 
+Result<void> DamagedDirectory::allow_writes() {
+  Result<SnapshotFiles> snapshots = SnapshotFiles::open(path_);
+  if (!snapshots) return std::unexpected(snapshots.error());
+  snapshots_ = *std::move(snapshots);
+  // A killed process may have renamed a file without syncing, and the repair relies on that file.
+  return snapshots_.sync_directory();
+}
+
 Result<storage::StoredMember> DamagedDirectory::read(const std::string& path) {
-  auto opened = open_if_intact(path + "/" + std::string(db::kDatabaseFile));
+  auto opened = open_if_intact(path + "/" + std::string(kDatabaseFile));
   if (!opened) return std::unexpected(opened.error());
   if (const auto* damage = std::get_if<std::string>(&*opened)) {
-    auto file = read_file(path + "/" + std::string(db::kHardStateFile));
+    auto file = read_file(path + "/" + std::string(kHardStateFile));
     if (!file) return std::unexpected(file.error());
     return storage::StoredMember{
         .stable_state = {}, .hard_state_file = *std::move(file), .database_damage = *damage};

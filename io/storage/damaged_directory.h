@@ -19,12 +19,15 @@ inline constexpr std::string_view kGivenUpFolder = "given-up-log";
 // (core/repair/repair.h). Any thread may use it, but only one at a time.
 class DamagedDirectory {
  public:
-  // Reads all that is left. Returns an error if the member cannot be repaired, or a file cannot be
-  // read. `expected_id` is as in storage::StoredMember.
+  // Reads all that is left, and changes nothing. Returns an error if the member cannot be repaired,
+  // or a file cannot be read. `expected_id` is as in storage::StoredMember. Requires: the meta
+  // pages of a failed commit were rewritten.
   static Result<std::unique_ptr<DamagedDirectory>> open(const std::string& path,
                                                         const raft::ServerId& expected_id,
                                                         Duration grace = repair::kTornCommitGrace);
 
+  // Call before the repair takes its first answer.
+  Result<void> allow_writes();
   repair::Repair& repair() { return *repair_; }
   // Answers another damaged member.
   repair::Answer answer(const repair::Question& question);
@@ -33,11 +36,13 @@ class DamagedDirectory {
   Result<OpenedLogStore> finish(const DataDirectory& directory);
 
  private:
-  explicit DamagedDirectory(SnapshotFiles snapshots) : snapshots_(std::move(snapshots)) {}
+  explicit DamagedDirectory(const std::string& path)
+      : path_(path), snapshots_(SnapshotFiles::for_reading(path)) {}
 
   Result<storage::StoredMember> read(const std::string& path);
   std::vector<raft::Entry> read_entries(raft::Index first, raft::Index last) const;
 
+  const std::string path_;
   SnapshotFiles snapshots_;
   std::optional<Lmdb> database_;
   wal::Items write_ahead_;

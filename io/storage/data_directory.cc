@@ -103,6 +103,16 @@ bool has_entry(const std::string& directory, std::string_view name) {
   return exists(std::filesystem::path(directory) / name, unknown);
 }
 
+bool has_member_files(const std::string& directory) {
+  return has_entry(directory, kDatabaseFile) || has_entry(directory, kHardStateFile);
+}
+
+std::string whole_path(const std::string& path) {
+  std::error_code invalid;
+  const std::filesystem::path whole = std::filesystem::absolute(path, invalid).lexically_normal();
+  return !whole.has_filename() && whole.has_relative_path() ? whole.parent_path() : whole;
+}
+
 DataDirectory::DataDirectory(std::string path, File directory, File file)
     : path_(std::move(path)),
       mount_point_(mount_point_of(path_)),
@@ -117,11 +127,8 @@ std::expected<DataDirectory, DataDirectoryFailure> DataDirectory::open(const std
 
 std::expected<DataDirectory, DataDirectoryFailure> DataDirectory::open_unchanged(
     const std::string& path) {
-  std::error_code error;
-  std::filesystem::path whole = std::filesystem::absolute(path, error).lexically_normal();
-  if (error) return failed("not a path: " + path, error.value());
-  // The parent path of "dir/" would be "dir" itself, so the slash is removed.
-  if (!whole.has_filename() && whole.has_relative_path()) whole = whole.parent_path();
+  const std::filesystem::path whole = whole_path(path);
+  if (whole.empty()) return failed("not a path: " + path, EINVAL);
   if (auto made = make_directories(whole); !made) return std::unexpected(made.error());
   if (::access(whole.c_str(), W_OK | X_OK) != 0) {
     return failed("cannot write in " + whole.string(), errno);
@@ -138,10 +145,14 @@ std::expected<DataDirectory, DataDirectoryFailure> DataDirectory::open_unchanged
   if (auto synced = sync_directory(whole.string()); !synced) {
     return std::unexpected<DataDirectoryFailure>(std::move(synced.error()));
   }
-  return DataDirectory(whole.string(), *std::move(directory), *std::move(again));
+  DataDirectory opened(whole.string(), *std::move(directory), *std::move(again));
+  if (!has_entry(opened.path(), "LOCK")) return opened;
+  if (auto locked = opened.lock_file(); !locked) return std::unexpected(locked.error());
+  return opened;
 }
 
 std::expected<void, DataDirectoryFailure> DataDirectory::lock_file() {
+  if (lock_.file.path() != path_ && !lock_is_lost()) return {};
   auto file = lock_file_in(path_);
   if (!file) return std::unexpected(file.error());
   lock_.file = *std::move(file);

@@ -14,6 +14,14 @@
 
 namespace anchor::io {
 
+// Files of a data directory (docs/reference/data-format.md).
+inline constexpr std::string_view kDatabaseFile = "raft.db";
+inline constexpr std::string_view kHardStateFile = "hardstate";
+inline constexpr std::string_view kFoundingFile = "founding";
+inline constexpr std::string_view kJoiningFile = "joining";
+// Exists while the member's last start had --force-new-cluster.
+inline constexpr std::string_view kForcedFile = "forced";
+
 // Another process uses the directory.
 struct DirectoryInUse {
   std::string message;
@@ -28,6 +36,10 @@ using DataDirectoryFailure = std::variant<DirectoryInUse, UnusablePath, Error>;
 // Returns whether the directory has a file or folder with this name; false if it cannot be
 // searched.
 bool has_entry(const std::string& directory, std::string_view name);
+bool has_member_files(const std::string& directory);
+// Returns the path as DataDirectory has it: absolute, and without a final slash. Returns an empty
+// text if there is no such path.
+std::string whole_path(const std::string& path);
 
 // A server's data directory, locked for this process as long as the object lives.
 class DataDirectory {

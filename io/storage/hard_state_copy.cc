@@ -7,7 +7,7 @@ namespace anchor::io {
 namespace {
 
 std::string hard_state_path(const std::string& directory) {
-  return directory + "/" + std::string(db::kHardStateFile);
+  return directory + "/" + std::string(kHardStateFile);
 }
 
 }  // namespace
@@ -29,7 +29,7 @@ Result<HardStateCopy> HardStateCopy::open(const std::string& directory,
 Result<HardStateCopy> HardStateCopy::create(const std::string& directory,
                                             const codec::StableState& state) {
   const Result<void> written =
-      replace_file(directory, db::kHardStateFile, storage::new_hard_state_file(state).view());
+      replace_file(directory, kHardStateFile, storage::new_hard_state_file(state).view());
   if (!written) return std::unexpected(written.error());
   Result<File> file = File::open(hard_state_path(directory), O_RDWR);
   if (!file) return std::unexpected(file.error());

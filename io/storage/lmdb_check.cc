@@ -131,7 +131,8 @@ Checked<LmdbFileFound> check(const std::string& path, const File& file, std::uin
   const Result<void> written = rewrite ? write_metas(path, *metas) : Result<void>();
   if (!written) return std::unexpected(written.error());
   return LmdbFileFound{.transaction = std::max((*metas)[0].transaction, (*metas)[1].transaction),
-                       .failed_commit = *incomplete};
+                       .failed_commit = *incomplete,
+                       .meta_pages = Bytes::copy_of(ByteView(std::as_bytes(std::span(*metas))))};
 }
 
 // The view keeps the pages of its own transaction and of all later ones from being reused.
@@ -151,6 +152,11 @@ Checked<void> scan_part(const std::string& path, LmdbScan& scan) {
 
 }  // namespace
 }  // namespace lmdb_format
+
+Result<void> rewrite_meta_pages(const std::string& path, const LmdbFileFound& found) {
+  return lmdb_format::write_metas(
+      path, lmdb_format::load<lmdb_format::Metas>(found.meta_pages.view(), 0));
+}
 
 std::expected<void, LmdbCheckFailure> scan_lmdb_file(const std::string& path, LmdbScan& scan) {
   return lmdb_format::scan_part(path, scan);

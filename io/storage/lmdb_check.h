@@ -25,6 +25,7 @@ struct LmdbFileFound {
   // The last commit failed, or was interrupted, while it wrote its meta page. Its transaction is
   // present completely or not at all; no successful commit is lost.
   bool failed_commit = false;
+  Bytes meta_pages{};  // completed
 };
 
 enum class LmdbMetaPages : std::uint8_t {
@@ -42,6 +43,10 @@ enum class LmdbMetaPages : std::uint8_t {
 // values (lmdb_overflow.h).
 std::expected<LmdbFileFound, LmdbCheckFailure> check_lmdb_file(
     const std::string& path, LmdbMetaPages metas = LmdbMetaPages::kRewrite);
+
+// Does the writing that a check with kLeave has left out. Requires: the file is not empty, and is
+// unchanged since that check.
+Result<void> rewrite_meta_pages(const std::string& path, const LmdbFileFound& found);
 
 // A check of a file that is in use, in parts.
 struct LmdbScan {

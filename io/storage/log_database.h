@@ -14,6 +14,7 @@
 
 #include "core/codec/record_codec.h"
 #include "core/storage/recovery.h"
+#include "io/storage/data_directory.h"
 #include "io/storage/file.h"
 #include "io/storage/lmdb.h"
 #include "io/storage/lmdb_overflow.h"
@@ -21,10 +22,8 @@
 
 namespace anchor::io::db {
 
-inline constexpr std::string_view kDatabaseFile = "raft.db";
 inline constexpr std::string_view kNewDatabaseFile = "raft.db.new";
 inline constexpr std::string_view kNewDatabaseLockFile = "raft.db.new-lock";
-inline constexpr std::string_view kHardStateFile = "hardstate";
 
 inline constexpr std::string_view kLogs = lmdb_format::kLogBucket;
 inline constexpr std::string_view kStable = "stable";

@@ -63,8 +63,8 @@ bool uses_paths(const raft::PersistBatch& batch) {
 Result<void> make_member(const DataDirectory& directory, const codec::StableState& initial,
                          const Lmdb::Body& fill) {
   ANCHOR_ASSERT(initial.boot == raft::Boot());
-  Result<void> done = directory.write_file_durably(db::kHardStateFile,
-                                                   storage::new_hard_state_file(initial).view());
+  Result<void> done =
+      directory.write_file_durably(kHardStateFile, storage::new_hard_state_file(initial).view());
   if (done) done = WriteAheadFile::remove(directory.path());
   if (done) done = db::write_new_database(directory.path(), initial, fill);
   if (done) done = db::install_new_database(directory.path());
@@ -91,6 +91,31 @@ Result<void> put_recovered(const LmdbTransaction& transaction,
   return done ? db::put_stable_state(transaction, stable) : done;
 }
 
+Result<LoadedMember> load_member(const std::string& directory, const LogStoreOpening& opening) {
+  const Result<Lmdb> database = db::open_database(directory, kDatabaseFile, Lmdb::Mode::kRead);
+  if (!database) return std::unexpected(database.error());
+  Result<storage::StoredMember> stored = db::read_member(directory, *database);
+  if (!stored) return std::unexpected(stored.error());
+  auto replayed = db::read_write_ahead(directory, *database, *stored);
+  if (!replayed) return std::unexpected(replayed.error());
+  if (opening.doubts_torn_commit && repair::doubts_last_commit(*stored))
+    return storage::refusal("the last commit in raft.wal is incomplete", Error::Kind::kTornCommit);
+  stored->expected_id = opening.expected_id;
+  const raft::Index discarded = stored->discarded_index;
+  if (opening.mends) repair::add_mends(*stored, *opening.mends);
+  SnapshotFiles snapshots = SnapshotFiles::for_reading(directory);
+  auto member = storage::recover(*stored, snapshots, {.tail_bytes = LogStore::kTailBytes});
+  if (!member) return std::unexpected(member.error());
+  return LoadedMember{*std::move(member), *std::move(replayed), discarded,
+                      opening.mends.value_or(repair::Mends())};
+}
+
+Result<OpenedLogStore> open_new_member(const DataDirectory& directory) {
+  Result<LoadedMember> loaded = load_member(directory.path(), {});
+  if (!loaded) return std::unexpected(loaded.error());
+  return LogStore::count_start(directory, *std::move(loaded));
+}
+
 }  // namespace
 
 LogStore::LogStore(std::string directory, Lmdb database, File database_file, HardStateCopy copy,
@@ -111,26 +136,37 @@ LogStore::~LogStore() {
 
 Result<std::optional<OpenedLogStore>> LogStore::open(const DataDirectory& directory,
                                                      const LogStoreOpening& opening) {
-  const auto database = check_lmdb_file(directory.path_of(db::kDatabaseFile));
-  if (!database) {
-    const auto* damage = std::get_if<LmdbDamage>(&database.error());
-    if (damage != nullptr) return storage::refusal(damage->message);
-    // The file may be intact and readable later, so this is not reported as damage.
-    return std::unexpected(std::get<Error>(database.error()));
-  }
-  if (database->transaction > 0) {
-    Result<OpenedLogStore> opened = open_member(directory, opening);
-    if (!opened) return std::unexpected(opened.error());
-    opened->failed_commit = database->failed_commit;
-    return *std::move(opened);
-  }
-  const Result<std::optional<Bytes>> file = directory.read_file(db::kHardStateFile);
+  const Result<LmdbFileFound> database = check(directory.path(), LmdbMetaPages::kRewrite);
+  if (!database) return std::unexpected(database.error());
+  auto loaded = load(directory.path(), *database, opening);
+  if (!loaded) return std::unexpected(loaded.error());
+  if (!*loaded) return std::nullopt;
+  Result<OpenedLogStore> opened = count_start(directory, **std::move(loaded));
+  if (!opened) return std::unexpected(opened.error());
+  opened->failed_commit = database->failed_commit;
+  return *std::move(opened);
+}
+
+Result<LmdbFileFound> LogStore::check(const std::string& directory, LmdbMetaPages meta_pages) {
+  const auto database = check_lmdb_file(directory + "/" + std::string(kDatabaseFile), meta_pages);
+  if (database) return *database;
+  const auto* damage = std::get_if<LmdbDamage>(&database.error());
+  if (damage != nullptr) return storage::refusal(damage->message);
+  // The file may be intact and readable later, so this is not reported as damage.
+  return std::unexpected(std::get<Error>(database.error()));
+}
+
+Result<std::optional<LoadedMember>> LogStore::load(const std::string& directory,
+                                                   const LmdbFileFound& database,
+                                                   const LogStoreOpening& opening) {
+  if (database.transaction > 0) return load_member(directory, opening);
+  const auto file = read_file(directory + "/" + std::string(kHardStateFile));
   if (!file) return std::unexpected(file.error());
   if (!*file) return std::nullopt;
   // The creation was interrupted, before this member sent anything.
   const Result<storage::HardStateFile> state = storage::read_hard_state_file(**file);
   if (state && state->state.boot == raft::Boot()) return std::nullopt;
-  return storage::refusal(directory.path_of(db::kDatabaseFile) +
+  return storage::refusal(directory + "/" + std::string(kDatabaseFile) +
                           " is missing or empty, but hardstate shows that this directory "
                           "belongs to a member");
 }
@@ -151,62 +187,51 @@ Result<storage::StoredMember> LogStore::read(const std::string& directory,
   return stored;
 }
 
-Result<OpenedLogStore> LogStore::open_member(const DataDirectory& directory,
-                                             const LogStoreOpening& opening) {
-  Result<Lmdb> database = db::open_database(directory.path(), db::kDatabaseFile, Lmdb::Mode::kOpen);
+Result<OpenedLogStore> LogStore::count_start(const DataDirectory& directory, LoadedMember loaded) {
+  storage::RecoveredMember& member = loaded.recovered;
+  Result<Lmdb> database = db::open_database(directory.path(), kDatabaseFile, Lmdb::Mode::kOpen);
   if (!database) return std::unexpected(database.error());
-  Result<storage::StoredMember> stored = db::read_member(directory.path(), *database);
-  if (!stored) return std::unexpected(stored.error());
-  const auto replayed = db::read_write_ahead(directory.path(), *database, *stored);
-  if (!replayed) return std::unexpected(replayed.error());
-  if (opening.doubts_torn_commit && repair::doubts_last_commit(*stored))
-    return storage::refusal("the last commit in raft.wal is incomplete", Error::Kind::kTornCommit);
-  stored->expected_id = opening.expected_id;
-  const raft::Index discarded = stored->discarded_index;
-  if (opening.mends) repair::add_mends(*stored, *opening.mends);
   Result<SnapshotFiles> snapshots = SnapshotFiles::open(directory.path());
   if (!snapshots) return std::unexpected(snapshots.error());
-  Result<storage::RecoveredMember> member =
-      storage::recover(*stored, *snapshots, {.tail_bytes = kTailBytes});
-  if (!member) return std::unexpected(member.error());
+  if (auto removed = storage::remove_unfinished_snapshots(*snapshots); !removed)
+    return std::unexpected(removed.error());
 
   // The previous process may have stopped in shrink().
   if (auto removed = db::remove_new_database(directory.path()); !removed)
     return std::unexpected(removed.error());
 
   // Counts this start in both copies before other servers learn of it.
-  const codec::StableState stable = storage::stable_state_of(member->raft);
-  ObsoleteRecords obsolete(stable.cluster_id, discarded);
+  const codec::StableState stable = storage::stable_state_of(member.raft);
+  ObsoleteRecords obsolete(stable.cluster_id, loaded.discarded_index);
   const Result<void> counted =
       database->update([&](const LmdbTransaction& transaction) -> Result<void> {
         // The file's last commit may never have been synced. This makes it durable.
-        if (const auto& move = *replayed) {
+        if (const auto& move = loaded.write_ahead) {
           Result<void> done =
               db::put_changes(transaction, wal::changes_of(move->items), move->note);
           if (!done) return done;
         }
-        return put_recovered(transaction, *member, opening.mends.value_or(repair::Mends()),
-                             obsolete);
+        return put_recovered(transaction, member, loaded.mends, obsolete);
       });
   if (!counted) return std::unexpected(counted.error());
   Result<HardStateCopy> copy = HardStateCopy::open(directory.path(), stable);
   if (!copy) return std::unexpected(copy.error());
 
-  Result<File> file = File::open(directory.path_of(db::kDatabaseFile), O_RDONLY);
+  Result<File> file = File::open(directory.path_of(kDatabaseFile), O_RDONLY);
   if (!file) return std::unexpected(file.error());
   std::unique_ptr<LogStore> store(new LogStore(directory.path(), *std::move(database),
                                                *std::move(file), *std::move(copy), obsolete,
-                                               member->raft));
+                                               member.raft));
   Result<void> renewed = WriteAheadFile::remove(directory.path());
   if (renewed) renewed = store->fit_write_ahead_file();
   if (!renewed) return std::unexpected(renewed.error());
   store->note_places();
   return OpenedLogStore{std::move(store),
-                        std::move(member->raft),
-                        std::move(member->store),
+                        std::move(member.raft),
+                        std::move(member.store),
                         *std::move(snapshots),
-                        std::move(member->damaged_snapshots),
-                        std::move(member->copy_damage)};
+                        std::move(member.damaged_snapshots),
+                        std::move(member.copy_damage)};
 }
 
 Result<OpenedLogStore> LogStore::create(const DataDirectory& directory,
@@ -222,7 +247,7 @@ Result<OpenedLogStore> LogStore::create(const DataDirectory& directory,
         return db::append_entries(transaction.bucket(db::kLogs), initial.cluster_id, entries);
       });
   if (!made) return std::unexpected(made.error());
-  return open_member(directory);
+  return open_new_member(directory);
 }
 
 Result<OpenedLogStore> LogStore::create_joiner(const DataDirectory& directory,
@@ -239,7 +264,7 @@ Result<OpenedLogStore> LogStore::create_joiner(const DataDirectory& directory,
         return transaction.bucket(db::kStable).put(as_bytes(db::kMembershipKey), record.view());
       });
   if (!made) return std::unexpected(made.error());
-  return open_member(directory);
+  return open_new_member(directory);
 }
 
 Result<void> LogStore::commit(std::span<const raft::PersistBatch> batches) {
@@ -460,7 +485,7 @@ Result<void> LogStore::use_new_database() {
   if (Result<void> installed = db::install_new_database(directory_); !installed) return installed;
   database_.close();
   database_file_ = *std::move(file);
-  Result<Lmdb> reopened = db::open_database(directory_, db::kDatabaseFile, Lmdb::Mode::kOpen);
+  Result<Lmdb> reopened = db::open_database(directory_, kDatabaseFile, Lmdb::Mode::kOpen);
   if (FilePlace(database_file_, database_path()).is_lost())
     return failure(database_path() + " has vanished", Error::Kind::kMissing);
   if (!reopened) return std::unexpected(reopened.error());
@@ -533,7 +558,7 @@ Result<void> LogStore::retire_write_ahead_file() {
 // --- Files that vanish --------------------------------------------------------------------------
 
 std::string LogStore::database_path() const {
-  return directory_ + "/" + std::string(db::kDatabaseFile);
+  return directory_ + "/" + std::string(kDatabaseFile);
 }
 
 void LogStore::note_places() {

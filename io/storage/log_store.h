@@ -36,6 +36,14 @@ struct LogStoreOpening {
   std::optional<repair::Mends> mends{};
 };
 
+// A member's state as a start has read it, with what that start must write.
+struct LoadedMember {
+  storage::RecoveredMember recovered;
+  std::optional<WriteAheadFile::Move> write_ahead;
+  raft::Index discarded_index;
+  repair::Mends mends;
+};
+
 // A member's log and hard state on disk: the database raft.db, the file "hardstate" with a
 // second copy of the hard state, and from feature level 3 on the write-ahead file raft.wal. Changes
 // are durable when `commit` has returned and no file is missing. Any thread may call it, but only
@@ -52,6 +60,14 @@ class LogStore {
   // the state, and released.
   static Result<std::optional<OpenedLogStore>> open(const DataDirectory& directory,
                                                     const LogStoreOpening& opening = {});
+
+  // The three parts of open(). load() changes nothing, and needs rewritten meta pages only after a
+  // failed commit. count_start() always needs them.
+  static Result<LmdbFileFound> check(const std::string& directory, LmdbMetaPages meta_pages);
+  static Result<std::optional<LoadedMember>> load(const std::string& directory,
+                                                  const LmdbFileFound& database,
+                                                  const LogStoreOpening& opening);
+  static Result<OpenedLogStore> count_start(const DataDirectory& directory, LoadedMember loaded);
 
   // Reads a member's files without changing them. Requires: no server runs in the directory, and
   // `database_path` is its raft.db, or a copy, that check_lmdb_file() has accepted.
@@ -102,8 +118,6 @@ class LogStore {
   LogStore(std::string directory, Lmdb database, File database_file, HardStateCopy copy,
            ObsoleteRecords obsolete, const raft::Recovered& recovered);
 
-  static Result<OpenedLogStore> open_member(const DataDirectory& directory,
-                                            const LogStoreOpening& opening = {});
   Result<void> update(const Lmdb::Body& body);
   Result<void> write_log(std::span<const raft::PersistBatch> batches);
   Result<void> tend_files(std::span<const raft::PersistBatch> batches);

@@ -4,11 +4,14 @@
 #include <memory>
 #include <utility>
 
+#include "core/start/directory_contents.h"
 #include "core/storage/snapshot_directory.h"
 #include "core/storage/snapshot_save.h"
 #include "io/storage/stopped_member.h"
 
 namespace anchor::io {
+
+using start::kCopyStart;
 
 Result<void> save_snapshot(const std::string& directory, storage::SnapshotMeta meta,
                            kv::Store store) {
@@ -80,13 +83,6 @@ Result<void> write_data_directory(const std::string& directory, raft::ClusterId 
   const auto opened =
       create_first_member(*locked, cluster_id, std::move(members), member.id, std::move(store));
   return opened ? Result<void>() : std::unexpected(opened.error());
-}
-
-// Other snapshots need a leader to commit their entries, and each leader has a later term.
-bool is_unused_copy(const raft::Recovered& recovered) {
-  return recovered.hard_state.term == kCopyStart.term && !recovered.snapshots.empty() &&
-         recovered.base.index == kCopyStart.index && recovered.last_index() == kCopyStart.index &&
-         recovered.base_configuration->members.size() == 1;
 }
 
 }  // namespace anchor::io

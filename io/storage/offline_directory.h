@@ -18,17 +18,13 @@ Result<void> check_accessible(const std::string& directory);
 Result<void> save_snapshot(const std::string& directory, storage::SnapshotMeta meta,
                            kv::Store store);
 
-// The position of the snapshot with which a cluster begins that is made from existing data.
-// Released versions use it too, so it is frozen. A configuration at index 1 would mark a bootstrap,
-// and a server that is alone after a bootstrap may exit when a member of another cluster calls it.
-inline constexpr raft::LogPosition kCopyStart{raft::Index(2), raft::Term(1)};
-
 // How many revisions, lease ids and session ids a restored or recovered cluster skips by default.
 // Clients may have seen newer ones than its data has.
 inline constexpr std::uint64_t kRecoveryGap = 1'000'000'000;
 
-// Makes the directory that of a member of such a cluster, and opens it. After a crash the directory
-// is a member's completely, or has only the snapshot. Requires: it holds no member's state.
+// Makes the directory that of a member of a cluster that is made from existing data, and opens it.
+// After a crash the directory is a member's completely, or has only the snapshot. Requires: it
+// holds no member's state.
 Result<OpenedLogStore> create_first_member(const DataDirectory& directory,
                                            raft::ClusterId cluster_id, raft::Configuration members,
                                            const raft::ServerId& self, kv::Store store);
@@ -39,7 +35,5 @@ Result<void> remove_first_snapshot(const DataDirectory& directory);
 Result<void> write_data_directory(const std::string& directory, raft::ClusterId cluster_id,
                                   const raft::Member& member, kv::Store store,
                                   bool accepts_hosts = false);
-// Returns whether write_data_directory() has written this state, and no server has led with it.
-bool is_unused_copy(const raft::Recovered& recovered);
 
 }  // namespace anchor::io

@@ -57,7 +57,7 @@ Result<std::string> replace_state(const DataDirectory& directory,
 }
 
 bool has_replacement(const std::string& directory) {
-  return has_entry(directory, kReplacement);
+  return has_entry(directory, kReplacement) || has_entry(directory, kUnfinishedReplacement);
 }
 
 Result<void> finish_replacement(const DataDirectory& directory) {

@@ -67,9 +67,16 @@ Result<StoppedMember> StoppedMember::open(const std::string& directory) {
   if (const auto plain = check_file_kinds(directory); !plain) return std::unexpected(plain.error());
   auto lock = lock_directory(directory);
   if (!lock) return std::unexpected(lock.error());
+  Result<StoppedMember> member = open_locked(directory);
+  if (member) member->lock = *std::move(lock);
+  return member;
+}
+
+Result<StoppedMember> StoppedMember::open_locked(const std::string& directory) {
+  if (const auto plain = check_file_kinds(directory); !plain) return std::unexpected(plain.error());
   Result<storage::StoredMember> stored = read_database(directory);
   if (!stored) return failure(storage::cause_of(stored.error()));
-  return StoppedMember{*std::move(lock), *std::move(stored), SnapshotFiles::for_reading(directory)};
+  return StoppedMember{std::nullopt, *std::move(stored), SnapshotFiles::for_reading(directory)};
 }
 
 }  // namespace anchor::io

@@ -15,6 +15,8 @@ Result<std::optional<File>> lock_directory(const std::string& directory);
 // The files of a stopped server, locked and open for reading.
 struct StoppedMember {
   static Result<StoppedMember> open(const std::string& directory);
+  // Requires: the caller keeps servers out of the directory.
+  static Result<StoppedMember> open_locked(const std::string& directory);
 
   std::optional<File> lock;
   storage::StoredMember stored;

@@ -156,7 +156,7 @@ std::vector<std::string> PeerAdmission::recorded_addresses(const raft::ServerId&
     const raft::Member* member = members ? members->find(peer) : nullptr;
     if (member != nullptr && addresses.empty()) addresses.push_back(member->address);
   };
-  if (repairer_ != nullptr) take_from(repairer_->members());
+  if (node_ == nullptr) take_from(handlers_.members());
   if (node_ != nullptr) {
     const raft::Log& log = node_->raft().log();
     const raft::Log::Configured& committed = log.configuration_at(node_->raft().commit_index());
@@ -310,8 +310,7 @@ void PeerAdmission::on_repair_question(const repair::Question& question,
                                        const std::function<void(const repair::Answer&)>& reply) {
   if (handlers_.shuts_down()) return reply({.refusal = id_ + " is shutting down"});
   if (node_ != nullptr) return node_->help().answer(question, reply);
-  if (repairer_ != nullptr) return repairer_->answer(question, reply);
-  reply({.refusal = id_ + " is not in a cluster yet"});
+  handlers_.answer_repair(question, reply);
 }
 
 void PeerAdmission::take_join(JoinRequest request, std::function<void(JoinReply)> answered) {

@@ -14,7 +14,6 @@
 #include "server/process/connection_log.h"
 #include "server/process/retry_log.h"
 #include "server/process/server_log.h"
-#include "server/start/repairer.h"
 
 namespace anchor::server {
 
@@ -24,10 +23,13 @@ namespace anchor::server {
 class PeerAdmission final : public io::PeerTransportHandler {
  public:
   struct Handlers {
-    // Answers a message of the bootstrap protocol while there is no node.
+    // These four are used while there is no node (server/start/phase.h).
     std::function<Bytes(const Bytes&)> answer_founder;
-    // Returns this server's standing while there is no node.
+    std::function<void(const repair::Question&, const std::function<void(const repair::Answer&)>&)>
+        answer_repair;
     std::function<Standing()> standing;
+    std::function<raft::SharedConfiguration()> members;
+
     std::function<bool()> shuts_down;
     // Returns whether a certificate may identify a member by its host.
     std::function<bool()> accepts_hosts;
@@ -39,8 +41,6 @@ class PeerAdmission final : public io::PeerTransportHandler {
 
   // Call when this server has become a member. `node` must outlive all calls.
   void set_node(Node& node) { node_ = &node; }
-  // Call with the repairer while this server is being repaired, and with null afterwards.
-  void set_repairer(Repairer* repairer) { repairer_ = repairer; }
   // Takes a request to join the cluster or to register a new address. Calls `answered` once:
   // immediately if the request is refused, otherwise in a later turn. Requires: there is a node.
   void take_join(JoinRequest request, std::function<void(JoinReply)> answered);
@@ -109,7 +109,6 @@ class PeerAdmission final : public io::PeerTransportHandler {
   ConnectionLog& connections_;
   const Handlers handlers_;
   Node* node_ = nullptr;
-  Repairer* repairer_ = nullptr;
   LogLimit strangers_;
   bool saw_unrecorded_ = false;
   Joined reported_;

@@ -8,18 +8,11 @@
 #include "io/import/takeover_mark.h"
 #include "io/storage/history_budget.h"
 #include "io/storage/offline_directory.h"
-#include "server/process/system.h"
 
 namespace anchor::server {
 namespace {
 
-constexpr const char* kSeeEtcdPage = ". See docs/operate/in-place-of-etcd.md";
-
-std::filesystem::path etcd_folder_in(const std::string& directory) {
-  return std::filesystem::path(directory) / "member";
-}
-
-// Returns nullopt if there is no readable database. An operator may delete it to free space.
+// Returns nullopt if there is no readable database.
 std::optional<std::uint64_t> stored_consistent_index(const std::filesystem::path& folder) {
   const auto file = io::MappedFile::open(folder / "snap" / "db");
   if (!file) return std::nullopt;
@@ -27,45 +20,6 @@ std::optional<std::uint64_t> stored_consistent_index(const std::filesystem::path
   if (!database) return std::nullopt;
   const auto index = io::consistent_index_of(*database);
   return index ? std::optional(*index) : std::nullopt;
-}
-
-// Returns whether the folder has other data than that for which it was marked.
-bool is_foreign_folder(const std::filesystem::path& folder) {
-  const auto mark = io::read_takeover_mark(folder);
-  if (!mark) return false;
-  if (!*mark) return true;
-  const auto index = stored_consistent_index(folder);
-  return index && *index != (*mark)->consistent_index;
-}
-
-std::string two_ways_out(const Options& options) {
-  // A restore that was copied over the folder is mixed with older files.
-  const char* restore = io::has_takeover_mark(etcd_folder_in(options.dir))
-                            ? "restore it again, into an empty directory"
-                            : "move everything except 'member' out of the directory";
-  return options.dir +
-         " has anchor's data, and beside it a folder 'member' that a restore or an etcd has "
-         "written. To serve a restored backup, " +
-         restore + ", on all members. To keep anchor's data, move 'member' away" + kSeeEtcdPage;
-}
-
-TakeOver takeover_of(const Options& options, io::EtcdMemberData data,
-                     std::optional<TakeoverPlan> marked) {
-  EtcdHoldings holdings = data.holdings;
-  const auto is_other = [&](const EtcdMember& each) { return each.id != holdings.member; };
-  const bool ignores_force =
-      options.force_new_cluster && std::ranges::any_of(holdings.members, is_other);
-  const auto& origin = data.keys.origin();
-  Takeover::Options chosen{
-      .self = {.id = marked ? marked->find(holdings.member)->id : raft::ServerId(options.id),
-               .address = options.advertise,
-               .http_address = options.http_advertise},
-      .holdings = std::move(holdings),
-      .predecessor = origin ? std::optional(origin->meta.cluster_id) : std::nullopt,
-      .has_access_control = data.keys.access()->enabled(),
-      .seed = fresh_seed()};
-  return {std::make_unique<io::EtcdMemberData>(std::move(data)), std::move(chosen),
-          std::move(marked), ignores_force};
 }
 
 kv::Settings settings_for(const Options& options, const io::KeySet& keys) {
@@ -81,57 +35,35 @@ kv::Settings settings_for(const Options& options, const io::KeySet& keys) {
   return settings;
 }
 
-}  // namespace
-
 // Deployers may create the folder in advance. One that cannot be listed fails later.
-bool has_etcd_files(const Options& options) {
+bool has_etcd_files(const std::string& directory) {
   std::error_code error;
-  for (std::filesystem::recursive_directory_iterator at(etcd_folder_in(options.dir), error), end;
+  for (std::filesystem::recursive_directory_iterator at(etcd_folder_in(directory), error), end;
        !error && at != end; at.increment(error)) {
     const bool is_unfinished = at->path().extension() == ".tmp";
     if (!is_unfinished && !is_directory(at->symlink_status(error))) return true;
   }
-  return error && io::has_entry(options.dir, "member");
+  return error && io::has_entry(directory, "member");
 }
 
-Result<std::optional<TakeOver>> inspect_etcd_directory(const Options& options) {
-  const std::filesystem::path folder = etcd_folder_in(options.dir);
-  if (!has_etcd_files(options)) return std::nullopt;
-  // A server that was about to join is not a member yet, and a learner's folder has no mark then.
-  if (io::has_entry(options.dir, "raft.db") ||
-      (io::has_entry(options.dir, "joining") && io::has_takeover_mark(folder))) {
-    if (options.as_etcd && is_foreign_folder(folder)) return failure(two_ways_out(options));
-    return std::nullopt;
-  }
-  const auto mark = io::read_takeover_mark(folder);
-  if (!mark || (*mark && !(*mark)->plan)) {
-    // A repair judges the rest of anchor's files.
-    if (io::has_entry(options.dir, "hardstate")) return std::nullopt;
-    return failure(options.dir +
-                   " was the directory of a member of anchor, but that member's files are gone. "
-                   "etcd's data in it is older. Put the files back, or remove the member from its "
-                   "cluster and empty the directory" +
-                   kSeeEtcdPage);
-  }
-  if (!options.as_etcd) {
-    return failure(options.dir +
-                   " holds the data of an etcd, and was left as it is. To take it over, start all "
-                   "members as 'anchor etcd' with etcd's flags. Or write another directory with "
-                   "'anchorctl import'" +
-                   kSeeEtcdPage);
-  }
-  if (!*mark && io::has_entry(options.dir, "hardstate")) return failure(two_ways_out(options));
-  auto data = io::read_etcd_member(folder);
-  if (!data) {
-    return failure("cannot take over from etcd: " + data.error().message +
-                   ". Nothing was changed. Start etcd again on all members, replace this member if "
-                   "its files are damaged, and stop all with SIGTERM" +
-                   kSeeEtcdPage);
-  }
-  if (*mark && (*mark)->plan->find(data->holdings.member) == nullptr)
-    return failure(folder.string() + " has the mark of another member: delete that file" +
-                   kSeeEtcdPage);
-  return takeover_of(options, *std::move(data), *mark ? (*mark)->plan : std::nullopt);
+}  // namespace
+
+std::filesystem::path etcd_folder_in(const std::string& directory) {
+  return std::filesystem::path(directory) / "member";
+}
+
+std::optional<start::EtcdFolder> read_etcd_folder(const std::string& directory) {
+  if (!has_etcd_files(directory)) return std::nullopt;
+  start::EtcdFolder folder{io::read_takeover_mark(etcd_folder_in(directory))};
+  if (folder.has_mark())
+    folder.consistent_index = stored_consistent_index(etcd_folder_in(directory));
+  return folder;
+}
+
+bool does_etcd_run(const std::string& directory) {
+  const auto database =
+      io::File::open(etcd_folder_in(directory) / "snap" / "db", O_RDONLY | O_NONBLOCK);
+  return database && !database->lock_for_reading();
 }
 
 Result<void> store_mark(const io::DataDirectory& directory, const EtcdHoldings& holdings,
@@ -143,7 +75,7 @@ Result<void> store_mark(const io::DataDirectory& directory, const EtcdHoldings& 
   }
   // The server may have stopped while it stored the cluster.
   Result<void> done = io::remove_first_snapshot(directory);
-  if (done) done = directory.remove_file("hardstate");
+  if (done) done = directory.remove_file(io::kHardStateFile);
   return done ? io::write_takeover_mark(folder, std::nullopt) : done;
 }
 
@@ -163,13 +95,13 @@ Result<io::OpenedLogStore> store_source(const Options& options, const io::DataDi
 }
 
 Result<void> keep_etcd_out(const Options& options, const io::DataDirectory& directory) {
-  if (has_etcd_files(options) || !options.as_etcd) return mark_etcd_data(options, directory);
+  if (has_etcd_files(options.dir) || !options.as_etcd) return mark_etcd_data(options, directory);
   return io::create_marked_folder(etcd_folder_in(directory.path()));
 }
 
 Result<void> mark_etcd_data(const Options& options, const io::DataDirectory& directory) {
   const std::filesystem::path folder = etcd_folder_in(directory.path());
-  if (!has_etcd_files(options)) return {};
+  if (!has_etcd_files(options.dir)) return {};
   const auto mark = io::read_takeover_mark(folder);
   const bool is_final = mark && *mark && !(*mark)->plan;
   if (is_final || (mark && !*mark && !options.as_etcd)) return {};
@@ -178,10 +110,10 @@ Result<void> mark_etcd_data(const Options& options, const io::DataDirectory& dir
 
 std::optional<std::string> ignored_etcd_folder(const Options& options) {
   // With etcd's command line, such a folder has ended the start.
-  if (options.as_etcd || !has_etcd_files(options) ||
-      !is_foreign_folder(etcd_folder_in(options.dir)))
-    return std::nullopt;
-  return options.dir + " has a folder 'member' of etcd, which this server ignores" + kSeeEtcdPage;
+  const auto folder = options.as_etcd ? std::nullopt : read_etcd_folder(options.dir);
+  if (!folder || !folder->is_foreign()) return std::nullopt;
+  return options.dir + " has a folder 'member' of etcd, which this server ignores" +
+         start::kSeeEtcdPage;
 }
 
 }  // namespace anchor::server

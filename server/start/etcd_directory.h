@@ -1,33 +1,23 @@
 #pragma once
 
-#include <expected>
+#include <filesystem>
 #include <memory>
 #include <optional>
 #include <string>
 
-#include "core/discovery/takeover.h"
+#include "core/start/start_plan.h"
 #include "io/import/etcd_holdings.h"
 #include "io/storage/data_directory.h"
 #include "io/storage/log_store.h"
 #include "server/options/options.h"
 
-// The rules for etcd's folder "member" in a data directory (docs/operate/in-place-of-etcd.md).
-// Errors have the cause and the next step.
+// Reads and marks etcd's folder "member" in a data directory (docs/operate/in-place-of-etcd.md).
 namespace anchor::server {
 
-// The server takes the directory over from etcd.
-struct TakeOver {
-  std::unique_ptr<io::EtcdMemberData> data;
-  Takeover::Options options;
-  // The plan for which an earlier start has marked the directory.
-  std::optional<TakeoverPlan> marked;
-  bool ignores_force = false;  // of --force-new-cluster
-};
-
-// Returns whether the folder exists, and has a file.
-bool has_etcd_files(const Options& options);
-// Returns what to take over; nullopt if the start goes on as without etcd. Changes nothing.
-Result<std::optional<TakeOver>> inspect_etcd_directory(const Options& options);
+std::filesystem::path etcd_folder_in(const std::string& directory);
+// Returns nullopt if the folder does not exist, or has no file.
+std::optional<start::EtcdFolder> read_etcd_folder(const std::string& directory);
+bool does_etcd_run(const std::string& directory);
 
 // Stores the plan that this server has accepted; nullopt removes the mark.
 Result<void> store_mark(const io::DataDirectory& directory, const EtcdHoldings& holdings,

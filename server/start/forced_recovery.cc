@@ -1,23 +1,18 @@
 #include "server/start/forced_recovery.h"
 
-#include <filesystem>
 #include <set>
 #include <utility>
 
 #include "core/codec/founding_codec.h"
 #include "core/raft/types/successor.h"
-#include "io/import/value_check.h"
 #include "io/storage/offline_directory.h"
 #include "io/storage/state_replacement.h"
-#include "io/storage/stopped_member.h"
 #include "server/process/system.h"
-#include "server/start/start_up.h"
+#include "server/start/start_errors.h"
 
 namespace anchor::server {
 namespace {
 
-// Exists while the member's last start had the flag.
-constexpr std::string_view kForcedFile = "forced";
 constexpr Duration kForceCallTimeout = 3s;
 constexpr Duration kForceRoundInterval = 250ms;
 
@@ -38,7 +33,7 @@ Result<io::OpenedLogStore> recover_in_place(const Options& options,
     const Result<void> written =
         io::write_data_directory(path, successor_id(data->cluster_id, fresh_seed()), self,
                                  std::move(data->state), old.accepts_hosts);
-    return written ? io::replace_file(path, kForcedFile, {}) : written;
+    return written ? io::replace_file(path, io::kForcedFile, {}) : written;
   });
   if (!kept) return std::unexpected(kept.error());
   auto opened = io::LogStore::open(directory, {.expected_id = self.id});
@@ -50,60 +45,27 @@ Result<io::OpenedLogStore> recover_in_place(const Options& options,
 
 }  // namespace
 
-Result<std::optional<ForceCluster>> inspect_for_force(const Options& options) {
-  if (!options.force_new_cluster || io::has_entry(options.dir, kForcedFile) ||
-      !io::has_entry(options.dir, "raft.db")) {
-    return std::nullopt;
-  }
-  const auto unusable = [&](const std::string& cause) {
-    return failure("--force-new-cluster: " + options.dir + ": " + cause +
-                   ". Nothing was changed. Use another member, or restore a backup");
-  };
-  auto member = io::StoppedMember::open(options.dir);
-  auto data = member ? storage::salvage(member->stored, member->snapshots)
-                     : std::unexpected(member.error());
-  if (!data) return unusable(data.error().message);
-  if (data->log.last().index == raft::Index()) return unusable("this member has no data yet");
-  const raft::Configuration& members = *data->log.configuration();
-  if (members.members.size() == 1 && members.find(data->id) != nullptr) return std::nullopt;
-  if (data->diverged) return unusable("its data has differed from the majority's");
-  if (const auto sound = io::check_values(data->state); !sound)
-    return unusable(sound.error().message);
-  return ForceCluster{std::make_unique<storage::Salvaged>(*std::move(data))};
-}
-
-Result<void> remember_force(const Options& options, const io::DataDirectory& directory) {
-  if (!options.force_new_cluster) return directory.remove_file(kForcedFile);
-  if (io::has_entry(options.dir, kForcedFile)) return {};
-  return directory.write_file_durably(kForcedFile, {});
-}
-
-ForcedRecovery::ForcedRecovery(uv_loop_t* loop, ForceCluster beginning, const Options& options,
-                               const io::DataDirectory& directory, io::PeerTransport& transport,
-                               Log& log)
-    : data_(std::move(beginning.data)),
-      options_(options),
-      directory_(directory),
-      transport_(transport),
-      log_(log),
-      patience_ends_(boottime_now() + 4 * options.election_timeout),
-      opener_(loop, log),
-      timer_(loop, [this] { ask_all(); }) {}
+ForcedRecovery::ForcedRecovery(ForceCluster beginning, const PhaseContext& context)
+    : Phase(context),
+      data_(std::move(beginning.data)),
+      patience_ends_(boottime_now() + 4 * context.options.election_timeout),
+      opener_(context.loop, log()),
+      timer_(context.loop, [this] { ask_all(); }) {}
 
 void ForcedRecovery::ask_all() {
   // A member that was added later is only in the options.
-  std::set<std::string> addresses(options_.peers.begin(), options_.peers.end());
+  std::set<std::string> addresses(server().options.peers.begin(), server().options.peers.end());
   const raft::Configuration& members = *data_->log.configuration();
   for (const raft::Member& member : members.members) addresses.insert(member.address);
   if (const raft::Member* self = members.find(data_->id)) addresses.erase(self->address);
-  addresses.erase(options_.advertise);
+  addresses.erase(server().options.advertise);
   running_.clear();
   open_calls_ = addresses.size();
   if (addresses.empty()) return recover();
   // This object outlives its calls: it has a result only when none is open.
   for (const std::string& address : addresses) {
-    transport_.call_standing(address, kForceCallTimeout,
-                             std::bind_front(&ForcedRecovery::take_standing, this, address));
+    server().transport.call_standing(
+        address, kForceCallTimeout, std::bind_front(&ForcedRecovery::take_standing, this, address));
   }
 }
 
@@ -134,8 +96,9 @@ void ForcedRecovery::ask_older_server(const std::string& address) {
       refuse(address, "runs, but does not say whether it knows a leader. Stop it first");
     end_call();
   };
-  transport_.call_found(address, codec::encode_founding_request(OutcomeQuery{data_->cluster_id}),
-                        kForceCallTimeout, answered);
+  server().transport.call_found(address,
+                                codec::encode_founding_request(OutcomeQuery{data_->cluster_id}),
+                                kForceCallTimeout, answered);
 }
 
 void ForcedRecovery::refuse_if_tls_failed(const std::string& address, const Error& error) {
@@ -143,7 +106,7 @@ void ForcedRecovery::refuse_if_tls_failed(const std::string& address, const Erro
   refuse(address, "runs, and its cluster may still work, but TLS has failed (" + error.message +
                       "). Correct the certificates, or stop that server. If its cluster is "
                       "certainly lost, use 'anchorctl recover " +
-                      options_.dir + "'");
+                      server().options.dir + "'");
 }
 
 void ForcedRecovery::end_call() {
@@ -151,26 +114,28 @@ void ForcedRecovery::end_call() {
   if (!running_.empty() && boottime_now() < patience_ends_)
     return timer_.start(kForceRoundInterval);
   if (!running_.empty()) {
-    log_.warn("old members still run, without a leader, at " + running_ +
-              ": stop them; their directories may have newer writes");
+    log().warn("old members still run, without a leader, at " + running_ +
+               ": stop them; their directories may have newer writes");
   }
   recover();
 }
 
 void ForcedRecovery::refuse(const std::string& address, const std::string& objection) {
-  exit_with(log_, kExitIdentity,
+  exit_with(log(), kExitIdentity,
             "--force-new-cluster is refused, and nothing was changed: the server at " + address +
                 " " + objection);
 }
 
 void ForcedRecovery::recover() {
   for (const std::string& damage : data_->damage)
-    log_.warn("--force-new-cluster: the directory is damaged, and writes may be lost: " + damage);
+    log().warn("--force-new-cluster: the directory is damaged, and writes may be lost: " + damage);
   auto kept = std::make_shared<std::string>();
   opener_.open(
-      [this, kept] { return recover_in_place(options_, directory_, std::move(data_), *kept); },
+      [this, kept] {
+        return recover_in_place(server().options, server().directory, std::move(data_), *kept);
+      },
       [this, kept](const io::OpenedLogStore&) {
-        log_.warn(
+        log().warn(
             "--force-new-cluster: this server is now the only member of a new cluster. Writes that "
             "only other members held are lost. Add members with 'etcdctl member add' and empty "
             "directories. The old files are in " +

@@ -1,7 +1,5 @@
 #pragma once
 
-#include <uv.h>
-
 #include <functional>
 #include <memory>
 #include <optional>
@@ -9,41 +7,26 @@
 
 #include "core/storage/salvage.h"
 #include "io/loop/loop_handles.h"
-#include "io/peer/peer_transport.h"
-#include "io/storage/log_store.h"
-#include "server/options/options.h"
-#include "server/process/server_log.h"
 #include "server/start/member_opener.h"
+#include "server/start/phase.h"
 
 // --force-new-cluster makes a cluster of one member from this server's data, as 'anchorctl recover'
 // does. It acts only if the member's previous start was without it.
 namespace anchor::server {
 
-struct ForceCluster {
-  std::unique_ptr<storage::Salvaged> data;
-};
-
-// Returns the data to recover; nullopt if the flag is absent or has no effect. Changes nothing.
-// Requires: this process does not hold the directory's lock file.
-Result<std::optional<ForceCluster>> inspect_for_force(const Options& options);
-// Records whether the flag is given. Call before a member's files are created or opened.
-Result<void> remember_force(const Options& options, const io::DataDirectory& directory);
-
 // Asks the other members whether their cluster still works, and then replaces the directory's
 // files. Ends the process if the recovery is refused.
-class ForcedRecovery {
+class ForcedRecovery final : public Phase {
  public:
-  // All references must outlive this object.
-  ForcedRecovery(uv_loop_t* loop, ForceCluster beginning, const Options& options,
-                 const io::DataDirectory& directory, io::PeerTransport& transport, Log& log);
-  ForcedRecovery(const ForcedRecovery&) = delete;
-  ForcedRecovery& operator=(const ForcedRecovery&) = delete;
+  ForcedRecovery(ForceCluster beginning, const PhaseContext& context);
 
-  void start() { ask_all(); }
-  // Returns the new member once it is open. This object may be destroyed then.
-  std::optional<io::OpenedLogStore> take_opened() { return opener_.take(); }
-  // Calls `closed` when no thread works for this object.
-  void close(std::function<void()> closed);
+  void start() override { ask_all(); }
+  std::optional<Beginning> take_next() override { return opener_.take(); }
+  void close(std::function<void()> closed) override;
+  Status status() const override {
+    return {.why_not_ready = "recovering for --force-new-cluster", .is_new = false};
+  }
+  Standing standing() const override { return OtherStanding::kForcing; }
 
  private:
   void ask_all();
@@ -55,10 +38,6 @@ class ForcedRecovery {
   void recover();
 
   std::unique_ptr<storage::Salvaged> data_;  // the lane's thread takes it
-  const Options& options_;
-  const io::DataDirectory& directory_;
-  io::PeerTransport& transport_;
-  Log& log_;
   // Members that run get this long to elect a leader.
   const Instant patience_ends_;
   std::size_t open_calls_ = 0;

@@ -6,6 +6,8 @@
 
 #include "core/codec/founding_codec.h"
 #include "server/process/system.h"
+#include "server/start/member_files.h"
+#include "server/start/start_errors.h"
 
 namespace anchor::server {
 namespace {
@@ -24,22 +26,18 @@ bool are_peers_founders(const Founding::Options& options) {
 
 }  // namespace
 
-Founder::Founder(uv_loop_t* loop, FoundCluster beginning, const io::DataDirectory& directory,
-                 io::PeerTransport& transport, Log& log, Handlers handlers)
-    : self_(beginning.options.self.id),
+Founder::Founder(start::Create beginning, const PhaseContext& context)
+    : Phase(context),
+      self_(beginning.options.self.id),
       bound_(beginning.accepted.has_value()),
       expect_(beginning.options.expect),
       named_founders_(!beginning.options.founders.empty()),
       relies_on_dns_(named_founders_ || beginning.options.peers.size() < expect_),
       expected_addresses_(beginning.options.addresses),
       are_peers_founders_(are_peers_founders(beginning.options)),
-      names_(beginning.options.peers, log),
+      names_(beginning.options.peers, log()),
       founding_(std::move(beginning.options), std::move(beginning.accepted)),
-      directory_(directory),
-      transport_(transport),
-      log_(log),
-      handlers_(std::move(handlers)),
-      timer_(loop, [this] { step(); }) {}
+      timer_(context.loop, [this] { step(); }) {}
 
 void Founder::start() {
   step();
@@ -73,7 +71,7 @@ void Founder::follow_names() {
                      !std::ranges::all_of(addresses, tried));
 }
 
-Bytes Founder::answer(const Bytes& request) {
+Bytes Founder::answer_founder(const Bytes& request) {
   const auto decoded = codec::decode_founding_request(request);
   if (!decoded || over_) {
     const std::string reason = decoded ? self_.name() + " is about to become a member of a cluster"
@@ -88,20 +86,17 @@ Bytes Founder::answer(const Bytes& request) {
 
 void Founder::carry_out(Founding::Output output) {
   if (output.store) {
-    if (auto stored = store_proposal(directory_, *output.store); !stored) {
-      return handlers_.exit(kExitStorage, stored.error().message);
+    if (auto stored = store_proposal(server().directory, *output.store); !stored) {
+      exit_with(log(), kExitStorage, stored.error().message);
     }
     bound_ = output.store->has_value();
   }
-  for (const std::string& note : output.notes) log_.info("bootstrap: " + note);
+  for (const std::string& note : output.notes) log().info("bootstrap: " + note);
   for (const Founding::Call& each : output.calls) call(each);
-  if (output.rejected) {
-    over_ = true;
-    handlers_.exit(kExitIdentity, *output.rejected);
-  } else if (output.founded) {
-    over_ = true;
-    handlers_.founded(*output.founded);
-  }
+  if (output.rejected) exit_with(log(), kExitIdentity, *output.rejected);
+  if (!output.founded) return;
+  over_ = true;
+  founded_ = std::move(output.founded);
 }
 
 void Founder::call(const Founding::Call& call) {
@@ -133,8 +128,8 @@ void Founder::call_next(const std::string& address) {
     take_answer(next, answer);
     if (!over_) call_next(next.address);
   };
-  transport_.call_found(address, codec::encode_founding_request(next.request), line.timeout,
-                        answered);
+  server().transport.call_found(address, codec::encode_founding_request(next.request), line.timeout,
+                                answered);
 }
 
 // Takes a peer's answer. If the answer is lost or malformed, the peer is asked again.
@@ -159,7 +154,7 @@ void Founder::take_answer(const Founding::Call& call, const Result<Bytes>& answe
   Founding::Output output = founding_.replied(address, *reply);
   if (!output.rejected || !may_join(*reply)) return carry_out(std::move(output));
   over_ = true;
-  handlers_.must_join();
+  must_join_ = true;
 }
 
 // A cluster with fewer members than expected was restored, or has removed a lost server.
@@ -179,9 +174,22 @@ std::string Founder::missing_at(const std::string& address) const {
   return {};
 }
 
-void Founder::stop() {
+std::optional<Beginning> Founder::take_next() {
+  if (must_join_) return join_instead();
+  if (!founded_) return std::nullopt;
+  auto opened = store_founder(server().directory, server().id, *founded_);
+  if (!opened) exit_with(log(), kExitStorage, opened.error().message);
+  log().info("created a cluster with " + std::to_string(founded_->founders.size()) + " servers",
+             Fields().add("feature_level", founded_->feature_level));
+  if (founded_->founders.size() == 1)
+    log().warn("this cluster has only one server: if its disk is lost, all data is lost");
+  return ResumeMember{*std::move(opened)};
+}
+
+void Founder::close(std::function<void()> closed) {
   over_ = true;
   timer_.stop();
+  closed();
 }
 
 }  // namespace anchor::server

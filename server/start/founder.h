@@ -1,7 +1,5 @@
 #pragma once
 
-#include <uv.h>
-
 #include <deque>
 #include <functional>
 #include <map>
@@ -12,40 +10,23 @@
 
 #include "core/discovery/founding.h"
 #include "io/loop/loop_handles.h"
-#include "io/peer/peer_transport.h"
-#include "io/storage/data_directory.h"
 #include "server/discovery/peer_names.h"
 #include "server/process/retry_log.h"
-#include "server/process/server_log.h"
-#include "server/start/start_up.h"
+#include "server/start/phase.h"
 
 namespace anchor::server {
 
 // Runs core/discovery/founding.h: sends its requests over the transport, and stores its state
 // before it answers.
-class Founder {
+class Founder final : public Phase {
  public:
-  struct Handlers {
-    // The cluster exists. The founder sends nothing after this call.
-    std::function<void(const FoundingProposal&)> founded;
-    // A peer has a cluster already, and that cluster lists this server's id, or --founders is
-    // given. Only the cluster can decide whether to admit this server, so this server must ask to
-    // join. The founder sends nothing after this call.
-    std::function<void()> must_join;
-    // The process must end.
-    std::function<void(int code, const std::string& message)> exit;
-  };
+  Founder(start::Create beginning, const PhaseContext& context);
 
-  // All references must outlive the founder.
-  Founder(uv_loop_t* loop, FoundCluster beginning, const io::DataDirectory& directory,
-          io::PeerTransport& transport, Log& log, Handlers handlers);
-  Founder(const Founder&) = delete;
-  Founder& operator=(const Founder&) = delete;
-
-  void start();
-  Bytes answer(const Bytes& request);
-  // Stops asking peers, and refuses their questions.
-  void stop();
+  void start() override;
+  std::optional<Beginning> take_next() override;
+  void close(std::function<void()> closed) override;
+  Status status() const override { return {"waiting to create a cluster"}; }
+  Bytes answer_founder(const Bytes& request) override;
 
  private:
   // Each call has a connection of its own, so the calls to one address take turns.
@@ -79,13 +60,12 @@ class Founder {
   // The addresses that have answered a call, or have failed to.
   std::set<std::string> tried_;
   Founding founding_;
-  const io::DataDirectory& directory_;
-  io::PeerTransport& transport_;
-  Log& log_;
-  Handlers handlers_;
-  RetryLog failures_{log_};  // by address
+  RetryLog failures_{log()};  // by address
   io::Timer timer_;
   bool over_ = false;
+  std::optional<FoundingProposal> founded_;
+  // A peer has a cluster already, which alone can decide whether to admit this server.
+  bool must_join_ = false;
   // Answers may arrive after this object is destroyed. Their callbacks check this pointer.
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };

@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "server/process/system.h"
-#include "server/start/start_up.h"
+#include "server/start/start_errors.h"
 
 namespace anchor::server {
 

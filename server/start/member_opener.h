@@ -9,6 +9,7 @@
 #include "io/loop/work_lane.h"
 #include "io/storage/log_store.h"
 #include "server/process/server_log.h"
+#include "server/start/start_up.h"
 
 namespace anchor::server {
 
@@ -26,7 +27,10 @@ class MemberOpener {
   io::WorkLane& lane() { return lane_; }
 
   // Returns the member once it is open. This object may be destroyed then.
-  std::optional<io::OpenedLogStore> take() { return std::exchange(opened_, std::nullopt); }
+  std::optional<Beginning> take() {
+    if (!opened_) return std::nullopt;
+    return ResumeMember{*std::exchange(opened_, std::nullopt)};
+  }
 
  private:
   Log& log_;

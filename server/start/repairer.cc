@@ -4,6 +4,7 @@
 
 #include "server/process/log_events.h"
 #include "server/process/system.h"
+#include "server/start/start_errors.h"
 
 namespace anchor::server {
 namespace {
@@ -17,31 +18,34 @@ constexpr Duration kFirstReport = 3s;
 
 }  // namespace
 
-Repairer::Repairer(uv_loop_t* loop, RepairMember beginning, const Options& options,
-                   const io::DataDirectory& directory, io::PeerTransport& transport,
-                   RepairHistory& history, Log& log)
-    : damaged_(std::move(beginning.directory)),
+Repairer::Repairer(RepairMember beginning, const PhaseContext& context)
+    : Phase(context),
+      damaged_(std::move(beginning.directory)),
       cause_(std::move(beginning.cause)),
       members_(damaged_->repair().damage().holdings.members),
-      options_(options),
-      directory_(directory),
-      transport_(transport),
-      history_(history),
-      log_(log),
-      names_(options.peers, log),
+      has_access_control_(damaged_->repair().damage().has_access_control),
+      names_(context.options.peers, log()),
       next_report_(boottime_now() + kFirstReport),
-      opener_(loop, log),
-      timer_(loop, [this] { step(); }) {}
+      opener_(context.loop, log()),
+      timer_(context.loop, [this] { step(); }) {}
 
 void Repairer::start() {
   is_damaged_ = !damaged_->repair().only_doubts();
   if (!is_damaged_) {
-    log_.info(cause_ + ", as after a power failure; asking the other members for its writes");
+    log().info(cause_ + ", as after a power failure; asking the other members for its writes");
   } else {
-    log_.warn(cause_ + "; asking the other members for the data",
-              Fields().add("event", log_event::kDiskDamaged));
+    log().warn(cause_ + "; asking the other members for the data",
+               Fields().add("event", log_event::kDiskDamaged));
   }
   step();
+}
+
+Phase::Status Repairer::status() const {
+  const std::string progress = cause_ + "; " + progress_;
+  return {.why_not_ready = "being repaired: " + progress,
+          .repair = progress,
+          .only_doubts = only_doubts_,
+          .withholds_rights = has_access_control_};
 }
 
 void Repairer::step() {
@@ -50,14 +54,14 @@ void Repairer::step() {
   repair::Repair& repair = damaged_->repair();
   names_.refresh(now);
   std::vector<std::string> peers = names_.addresses();
-  std::erase(peers, options_.advertise);
+  std::erase(peers, server().options.advertise);
   repair.set_peers(std::move(peers));
   const auto call = repair.step(now);
   if (repair.outcome()) return finish(*repair.outcome());
   progress_ = repair.progress();
   only_doubts_ = repair.only_doubts();
   if (now >= next_report_) {
-    log_.warn("not repaired yet: " + progress_);
+    log().warn("not repaired yet: " + progress_);
     next_report_ = now + 60s;
   }
   if (!call) return timer_.start(repair.deadline() - now);
@@ -65,7 +69,7 @@ void Repairer::step() {
   const Duration timeout = call->question.snapshot ? kChunkTimeout : usual;
   // This object outlives the call: it is destroyed only after the repair, or after the transport
   // was closed.
-  transport_.call_repair(
+  server().transport.call_repair(
       call->address, repair::encode_question(call->question), timeout,
       [this, &usual, late = now + timeout * 3 / 4](const Result<Bytes>& answer) {
         if (!answer && boottime_now() >= late) usual = std::min(2 * usual, kChunkTimeout);
@@ -82,20 +86,20 @@ void Repairer::take_answer(Result<repair::Answer> answer) {
 
 void Repairer::report(const repair::Doubt::Finding& finding) {
   const std::string text = repair::describe(finding);
-  if (!finding.timed_out) return log_.info(text);
-  log_.warn(text, Fields().add("event", log_event::kCommitUnconfirmed));
-  history_.note_unconfirmed_commit(unix_seconds(), text);
+  if (!finding.timed_out) return log().info(text);
+  log().warn(text, Fields().add("event", log_event::kCommitUnconfirmed));
+  server().history.note_unconfirmed_commit(unix_seconds(), text);
 }
 
 void Repairer::finish(const repair::Outcome& outcome) {
   over_ = true;
   if (const auto* refused = std::get_if<repair::Refused>(&outcome))
-    exit_with(log_, kExitStorage, refusal_of_repair(cause_, *refused));
+    exit_with(log(), exit_for(start::refusal_of_repair(cause_, *refused)));
   progress_ = "opening the repaired directory";
   std::string done;
   if (const auto* shortened = std::get_if<repair::Shortened>(&outcome)) {
-    done = "moved the log to " + directory_.path_of(io::kGivenUpFolder) + " (" + shortened->reason +
-           "); this server votes and serves again when it has the leader's log";
+    done = "moved the log to " + server().directory.path_of(io::kGivenUpFolder) + " (" +
+           shortened->reason + "); this server votes and serves again when it has the leader's log";
   } else {
     const auto& [mends, doubt] = std::get<repair::Mended>(outcome);
     if (doubt) report(*doubt);
@@ -104,24 +108,24 @@ void Repairer::finish(const repair::Outcome& outcome) {
              (mends.discarded > raft::Index() ? " and a snapshot" : "");
     }
   }
-  opener_.open([this] { return damaged_->finish(directory_); },
+  opener_.open([this] { return damaged_->finish(server().directory); },
                [this, done](io::OpenedLogStore& opened) {
                  if (done.empty()) return;
-                 log_.warn(done + "; check the disk",
-                           Fields().add("event", log_event::kDiskDamaged));
-                 history_.add(unix_seconds(), cause_);
+                 log().warn(done + "; check the disk",
+                            Fields().add("event", log_event::kDiskDamaged));
+                 server().history.add(unix_seconds(), cause_);
                  // They are part of the same case.
                  opened.damaged_snapshots.clear();
                  opened.mended.clear();
                });
 }
 
-void Repairer::answer(const repair::Question& question,
-                      std::function<void(const repair::Answer&)> reply) {
+void Repairer::answer_repair(const repair::Question& question,
+                             const std::function<void(const repair::Answer&)>& reply) {
   if (over_) return reply({.refusal = "it is opening its data directory"});
   auto answered = std::make_shared<repair::Answer>();
   opener_.lane().run([this, question, answered] { *answered = damaged_->answer(question); },
-                     [answered, reply = std::move(reply)] { reply(*answered); });
+                     [answered, reply] { reply(*answered); });
 }
 
 void Repairer::close(std::function<void()> closed) {

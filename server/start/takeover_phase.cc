@@ -3,9 +3,10 @@
 #include <utility>
 
 #include "core/base/text.h"
-#include "io/storage/offline_directory.h"
 #include "server/process/system.h"
-#include "server/start/start_up.h"
+#include "server/start/etcd_directory.h"
+#include "server/start/member_files.h"
+#include "server/start/start_errors.h"
 
 namespace anchor::server {
 namespace {
@@ -17,29 +18,25 @@ constexpr Duration kProgressInterval = 1s;
 
 }  // namespace
 
-TakeoverPhase::TakeoverPhase(uv_loop_t* loop, TakeOver beginning, const Options& options,
-                             io::DataDirectory& directory, io::PeerTransport& transport, Log& log)
-    : data_(std::move(beginning.data)),
+TakeoverPhase::TakeoverPhase(TakeOver beginning, const PhaseContext& context)
+    : Phase(context),
+      data_(std::move(beginning.data)),
       holdings_(beginning.options.holdings),
       ignores_force_(beginning.ignores_force),
       takeover_(std::move(beginning.options), std::move(beginning.marked)),
-      options_(options),
-      directory_(directory),
-      transport_(transport),
-      log_(log),
       next_report_(boottime_now() + kProgressInterval),
-      opener_(loop, log),
-      timer_(loop, [this] { step(); }) {}
+      opener_(context.loop, log()),
+      timer_(context.loop, [this] { step(); }) {}
 
 void TakeoverPhase::start() {
-  log_.info(holdings_.restored_digest ? "found a restored directory of etcd"
-                                      : "found a directory of etcd",
-            Fields()
-                .add("member", hex16(holdings_.member))
-                .add("consistent_index", holdings_.consistent_index)
-                .add("keys", data_->keys.keys().size()));
+  log().info(holdings_.restored_digest ? "found a restored directory of etcd"
+                                       : "found a directory of etcd",
+             Fields()
+                 .add("member", hex16(holdings_.member))
+                 .add("consistent_index", holdings_.consistent_index)
+                 .add("keys", data_->keys.keys().size()));
   if (ignores_force_) {
-    log_.warn(
+    log().warn(
         "--force-new-cluster has no effect on a directory of etcd. To drop the other members, "
         "restore it for this member alone, or start etcd with that flag once");
   }
@@ -51,14 +48,23 @@ std::string TakeoverPhase::progress() const {
   return over_ ? "storing the cluster" : takeover_.progress();
 }
 
+Phase::Status TakeoverPhase::status() const {
+  return {.why_not_ready = "taking over from etcd: " + progress(), .takeover = progress()};
+}
+
+std::optional<Beginning> TakeoverPhase::take_next() {
+  if (must_join_) return join_instead();
+  return opener_.take();
+}
+
 void TakeoverPhase::step() {
-  if (refusal_) exit_with(log_, kExitStorage, "cannot take over from etcd: " + *refusal_);
+  if (refusal_) exit_with(log(), kExitStorage, "cannot take over from etcd: " + *refusal_);
   const Instant now = boottime_now();
   carry_out(takeover_.step(now));
   if (over_) return;
   if (now >= next_report_ && takeover_.lacks_answers() &&
       std::exchange(logged_progress_, progress()) != progress()) {
-    log_.warn("waiting to take over from etcd: " + logged_progress_);
+    log().warn("waiting to take over from etcd: " + logged_progress_);
     next_report_ = now + kProgressInterval;
   }
   timer_.start(takeover_.deadline() - now);
@@ -66,14 +72,13 @@ void TakeoverPhase::step() {
 
 void TakeoverPhase::carry_out(Takeover::Output output) {
   if (output.mark) {
-    if (const auto stored = store_mark(directory_, holdings_, *output.mark); !stored)
-      exit_with(log_, kExitStorage, with_advice(stored.error()));
-    log_.info(*output.mark
-                  ? "all voters have answered; marked the directory, so no etcd starts here"
-                  : "the takeover was aborted; removed the mark");
+    exit_unless_stored(log(), store_mark(server().directory, holdings_, *output.mark));
+    log().info(*output.mark
+                   ? "all voters have answered; marked the directory, so no etcd starts here"
+                   : "the takeover was aborted; removed the mark");
   }
   for (const std::string& address : output.calls) {
-    transport_.call_standing(
+    server().transport.call_standing(
         address, kStandingTimeout,
         [this, address, alive = std::weak_ptr(alive_)](const Result<Standing>& reply) {
           if (!alive.expired() && !over_) carry_out(takeover_.replied(address, reply));
@@ -86,32 +91,30 @@ void TakeoverPhase::carry_out(Takeover::Output output) {
 }
 
 void TakeoverPhase::lock_directory() {
-  if (const auto locked = directory_.lock_file(); !locked) {
-    const Exit exit = exit_for(locked.error());
-    exit_with(log_, exit.code, trimmed(exit.text));
-  }
-  if (const auto noted = remember_force(options_, directory_); !noted)
-    exit_with(log_, kExitStorage, with_advice(noted.error()));
+  if (const auto locked = server().directory.lock_file(); !locked)
+    exit_with(log(), exit_for(locked.error()));
+  exit_unless_stored(log(), remember_force(server().options, server().directory));
 }
 
 void TakeoverPhase::log_notes() const {
   const io::KeySet& keys = data_->keys;
-  for (const std::string& note : keys.notes()) log_.warn(note);
+  for (const std::string& note : keys.notes()) log().warn(note);
   if (!keys.access()->enabled()) return;
   if (const auto lacking = keys.note_on_compact())
-    log_.warn(*lacking + "; " + io::KeySet::kCompactAdvice);
+    log().warn(*lacking + "; " + io::KeySet::kCompactAdvice);
 }
 
 void TakeoverPhase::finish(const Takeover::Create& outcome) {
   lock_directory();
-  log_.info("all voters have answered, and this member has the newest database");
+  log().info("all voters have answered, and this member has the newest database");
   log_notes();
   opener_.open(
       [this, plan = outcome.plan] {
-        return store_source(options_, directory_, std::move(data_), plan);
+        return store_source(server().options, server().directory, std::move(data_), plan);
       },
       [this](const io::OpenedLogStore& opened) {
-        log_.info("took over from etcd", Fields().add("revision", opened.state.revision().value()));
+        log().info("took over from etcd",
+                   Fields().add("revision", opened.state.revision().value()));
       });
 }
 
@@ -122,10 +125,10 @@ void TakeoverPhase::finish(const Takeover::Follow& outcome) {
       .cluster_id = plan.cluster_id,
       .self = plan.find(holdings_.member)->peer(),
       .configuration = std::make_shared<const raft::Configuration>(members_before_snapshot(plan)),
-      .access_index = plan.has_access_control ? io::kCopyStart.index : raft::Index()};
-  opener_.open([this, joined] { return store_joiner(directory_, joined); },
+      .access_index = plan.has_access_control ? start::kCopyStart.index : raft::Index()};
+  opener_.open([this, joined] { return store_joiner(server().directory, joined); },
                [this, source = plan.find(plan.source)->id.name()](const io::OpenedLogStore&) {
-                 log_.info("took over from etcd; the data comes from " + source);
+                 log().info("took over from etcd; the data comes from " + source);
                });
 }
 

@@ -274,36 +274,39 @@ void Disk::add_records(storage::StoredMember& stored) const {
   stored.records = storage::records_in_memory(std::move(records));
 }
 
-Result<storage::RecoveredMember> Disk::boot(std::uint64_t tail_bytes,
+Result<storage::RecoveredMember> Disk::load(std::uint64_t tail_bytes,
                                             const std::optional<repair::Mends>& mends) {
   ANCHOR_ASSERT(!busy() && waiting_.empty());
   compact_to_ = image_.discarded;
   remove_obsolete(image_.records.size());
   storage::StoredMember found = stored();
   if (mends) repair::add_mends(found, *mends);
-  if (repair::doubts_last_commit(found)) return failure("the last commit is incomplete");
+  if (repair::doubts_last_commit(found))
+    return failure("the last commit is incomplete", Error::Kind::kTornCommit);
   auto recovered = storage::recover(found, snapshots_.files(), {.tail_bytes = tail_bytes});
   ANCHOR_ASSERT(recovered || (decay_ && !mends), recovered.error().message);
-  if (!recovered) return recovered;
+  return recovered;
+}
+
+void Disk::count_start(const storage::RecoveredMember& recovered,
+                       const std::optional<repair::Mends>& mends) {
   if (decay_ && decay_->part == Decay::Part::kLastCommit) drop_last_commit();
   decay_.reset();
   before_last_commit_.reset();
   if (mends) write({.id = {}, .compact_to = mends->discarded});
   remove_obsolete(image_.records.size());
   if (mends) append_fetched(*mends);
-  if (recovered->raft.commit_index > raft::Index())
-    store_commit_index(recovered->raft.commit_index);
-  if (recovered->records_obsolete)
-    write({.id = {}, .compact_to = recovered->raft.base.index, .resets_log = true});
-  const std::vector<raft::SnapshotFile>& files = recovered->raft.snapshots;
+  if (recovered.raft.commit_index > raft::Index()) store_commit_index(recovered.raft.commit_index);
+  if (recovered.records_obsolete)
+    write({.id = {}, .compact_to = recovered.raft.base.index, .resets_log = true});
+  const std::vector<raft::SnapshotFile>& files = recovered.raft.snapshots;
   image_.snapshot = files.empty() ? raft::LogPosition() : files.back().position;
   snapshots_.found(image_.snapshot);
-  image_.stable = storage::stable_state_of(recovered->raft);
+  image_.stable = storage::stable_state_of(recovered.raft);
   store_stable();
   const auto slot = storage::next_slot_for(image_.hard_state_file, image_.stable);
   image_.next_slot = slot.value_or(storage::kSecondHardStateSlot);
   slot ? store_second_copy() : renew_second_copy();
-  return recovered;
 }
 
 void Disk::drop_last_commit() {

@@ -134,10 +134,12 @@ class Disk {
   // Returns the entries from `first` to `last`, up to the first that is missing or damaged.
   std::vector<raft::Entry> read_entries(raft::Index first, raft::Index last) const;
 
-  // Recovers with the store's code and starts a new boot, which is durable on return. After an
-  // error, the disk needs a repair.
-  Result<storage::RecoveredMember> boot(std::uint64_t tail_bytes,
+  // Recovers with the store's code. After an error, the disk needs a repair.
+  Result<storage::RecoveredMember> load(std::uint64_t tail_bytes,
                                         const std::optional<repair::Mends>& mends = {});
+  // Starts a new boot, which is durable on return. Takes the result of load(), and its mends.
+  void count_start(const storage::RecoveredMember& recovered,
+                   const std::optional<repair::Mends>& mends = {});
   Result<repair::Damage> examine() { return repair::examine(stored(), snapshots_.files()); }
   // Replaces the database by an empty one (repair::Shortened).
   void give_up_log(const codec::StableState& state);

@@ -33,12 +33,23 @@ void Processes::start(Node& node) {
 }
 
 void Processes::boot(Node& node, const std::optional<repair::Mends>& mends) {
+  Result<storage::RecoveredMember> loaded = node.disk->load(state_.setup.raft.tail_bytes, mends);
+  start::Contents contents{.has_database = true, .has_hard_state = true};
+  if (loaded) contents.member = start::summary_of(loaded->raft);
+  if (!loaded) contents.member = repairs_.examine(node, loaded.error());
+  const start::Plan plan =
+      start::plan_start(contents, {.self = {node.id, node.address, {}}, .id_given = true});
+  if (std::holds_alternative<start::AskForRepair>(plan.next)) return repairs_.step(node);
+  if (!std::holds_alternative<start::Resume>(plan.next)) return repairs_.finish(node);
+  const codec::StableState stored = node.disk->image().stable;
+  node.disk->count_start(*loaded, mends);
+  run_replica(node, *std::move(loaded), stored);
+}
+
+void Processes::run_replica(Node& node, storage::RecoveredMember recovered,
+                            const codec::StableState& stored) {
   const Setup& setup = state_.setup;
   const DiskImage& image = node.disk->image();
-  const codec::StableState stored = image.stable;
-  Result<storage::RecoveredMember> booted = node.disk->boot(setup.raft.tail_bytes, mends);
-  if (!booted) return repairs_.begin(node);
-  storage::RecoveredMember& recovered = *booted;
   state_.note(node, "starts, boot " + std::to_string(recovered.raft.boot.value()));
   damage(node, recovered.store);
   recovered.raft.start_number = ++starts_;

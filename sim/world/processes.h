@@ -35,6 +35,9 @@ class Processes {
 
  private:
   void boot(Node& node, const std::optional<repair::Mends>& mends);
+  // `stored` is what the disk held before the start.
+  void run_replica(Node& node, storage::RecoveredMember recovered,
+                   const codec::StableState& stored);
   void take_turn(Node& node);
   void check_busy(Node& node, bool idle);
   void follow_events(Node& node, const Output& output);

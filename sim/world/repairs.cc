@@ -20,7 +20,7 @@ void Repairs::scrub_later(Node& node) {
                     });
 }
 
-void Repairs::begin(Node& node) {
+start::DamagedMember Repairs::examine(Node& node, const Error& cause) {
   Result<repair::Damage> damage = node.disk->examine();
   check(damage.has_value(), "repairs-what-it-can",
         [&] { return node.id.name() + ": " + damage.error().message; });
@@ -29,7 +29,7 @@ void Repairs::begin(Node& node) {
   state_.tell(&Witness::repairing, node);
   node.repair.emplace(*std::move(damage), node.disk->snapshots().files(),
                       state_.setup.torn_commit_grace);
-  step(node);
+  return start::summary_of(*node.repair, cause);
 }
 
 // Every node is in the options of the others: an operator knows their addresses.

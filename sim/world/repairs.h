@@ -3,6 +3,7 @@
 #include <functional>
 #include <optional>
 
+#include "core/start/start_plan.h"
 #include "sim/world/world_state.h"
 
 namespace anchor::sim {
@@ -15,16 +16,18 @@ class Repairs {
   using Boot = std::function<void(Node&, const std::optional<repair::Mends>&)>;
   Repairs(WorldState& state, Boot boot) : state_(state), boot_(std::move(boot)) {}
 
-  // Call when the node's disk has not booted.
-  void begin(Node& node);
+  // Gives the node a repair. `cause` says why its disk could not be loaded.
+  start::DamagedMember examine(Node& node, const Error& cause);
+  // Continues the repair until it is over.
+  void step(Node& node);
+  // Carries out its outcome. Requires: it has one.
+  void finish(Node& node);
   // Call when the disk of a running node was damaged.
   void scrub_later(Node& node);
 
  private:
-  void step(Node& node);
   void ask(Node& node, const repair::Repair::Call& call);
   Result<repair::Answer> answer(Node& asked, const repair::Question& question);
-  void finish(Node& node);
   Duration delay(const Node& node);
 
   WorldState& state_;

@@ -50,7 +50,7 @@ Result<void> read_small_files(const io::DataDirectory& directory, RecoveredImage
       return failure("the file founding is damaged: " + proposal.error().message);
     image.has_founding_proposal = true;
   }
-  if (const auto file = directory.read_file(io::db::kHardStateFile).value_or(std::nullopt)) {
+  if (const auto file = directory.read_file(io::kHardStateFile).value_or(std::nullopt)) {
     const auto copy = storage::read_hard_state_file(*file);
     if (!copy) return failure("the file hardstate is damaged: " + copy.error().message);
     image.copy = stored_vote(copy->state.boot.value(), copy->state.hard_state);
@@ -90,8 +90,7 @@ Result<RecoveredImage> recover_here(const std::string& path,
 
   io::OpenedLogStore& member = **opened;
   if (!member.damaged_snapshots.empty()) return failure("a snapshot is damaged");
-  if (const auto known = storage::check_members_known(member.recovered); !known)
-    return failure(storage::cause_of(known.error()));
+  if (!member.recovered.configuration()) return failure("the list of members is missing");
   image.is_member = true;
   // The recovery has counted its own start.
   image.recovered = stored_vote(member.recovered.boot.value() - 1, member.recovered.hard_state);

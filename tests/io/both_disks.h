@@ -58,8 +58,9 @@ class VirtualDisk final : public AnyDisk {
     disk_.rot(decay, other_.image());
   }
   Result<raft::Recovered> restart() override {
-    const auto member = disk_.boot(UINT64_MAX);
+    const auto member = disk_.load(UINT64_MAX);
     if (!member) return std::unexpected(member.error());
+    disk_.count_start(*member);
     return member->raft;
   }
   Result<repair::Repair*> begin_repair() override {
@@ -69,8 +70,11 @@ class VirtualDisk final : public AnyDisk {
   }
   raft::Recovered finish_repair() override {
     const repair::Outcome& outcome = repair_.value().outcome().value();
-    if (const auto* mended = std::get_if<repair::Mended>(&outcome))
-      return disk_.boot(UINT64_MAX, mended->mends).value().raft;
+    if (const auto* mended = std::get_if<repair::Mended>(&outcome)) {
+      const auto member = disk_.load(UINT64_MAX, mended->mends).value();
+      disk_.count_start(member, mended->mends);
+      return member.raft;
+    }
     disk_.give_up_log(std::get<repair::Shortened>(outcome).state);
     return restart().value();
   }
@@ -134,6 +138,8 @@ class RealDisk final : public AnyDisk {
     auto damaged = DamagedDirectory::open(directory_.path(), id_);
     if (!damaged) return std::unexpected(damaged.error());
     damaged_ = *std::move(damaged);
+    if (const auto allowed = damaged_->allow_writes(); !allowed)
+      return std::unexpected(allowed.error());
     return &damaged_->repair();
   }
   raft::Recovered finish_repair() override {

@@ -21,7 +21,7 @@ class JoiningStart : public StartUpTest {
   Joining::Options begin() const {
     const auto begun = start_up(options_);
     EXPECT_TRUE(begun) << begun.error().text;
-    return std::get<JoinCluster>(begun->beginning).options;
+    return std::get<start::Join>(begun->beginning).options;
   }
   static raft::AddServer request(const Joining::Options& options) {
     return std::get<raft::AddServer>(options.request.request);

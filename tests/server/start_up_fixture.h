@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "server/start/member_files.h"
+#include "server/start/start_errors.h"
 #include "server/start/start_up.h"
 #include "tests/io/temporary_directory.h"
 

@@ -17,7 +17,7 @@ TEST_F(StartUpTest, EmptyDirectoryWithoutPeersCreatesClusterOfOne) {
   const auto begun = start_up(options_);
   ASSERT_TRUE(begun);
   EXPECT_EQ(begun->id, "n1");
-  const auto* found = std::get_if<FoundCluster>(&begun->beginning);
+  const auto* found = std::get_if<start::Create>(&begun->beginning);
   ASSERT_NE(found, nullptr);
   EXPECT_EQ(found->options.expect, 1u);
   EXPECT_EQ(found->options.self, kProposal.founders[1]);
@@ -29,7 +29,7 @@ TEST_F(StartUpTest, EmptyDirectoryCreatesClusterOfExpectedSize) {
   options_.bootstrap_expect = 3;
   const auto begun = start_up(options_);
   ASSERT_TRUE(begun);
-  const auto& found = std::get<FoundCluster>(begun->beginning);
+  const auto& found = std::get<start::Create>(begun->beginning);
   EXPECT_EQ(found.options.expect, 3u);
   EXPECT_EQ(found.options.peers, options_.peers);
 }
@@ -67,7 +67,7 @@ TEST_F(StartUpTest, BootstrapContinuesWithAcceptedProposal) {
   options_.bootstrap_expect.reset();
   const auto begun = start_up(options_);
   ASSERT_TRUE(begun);
-  const auto& found = std::get<FoundCluster>(begun->beginning);
+  const auto& found = std::get<start::Create>(begun->beginning);
   EXPECT_EQ(found.accepted, kProposal);
   EXPECT_EQ(found.options.expect, 3u);
   // If the proposal is aborted, the next one needs the current address.
@@ -79,7 +79,7 @@ TEST_F(StartUpTest, AbandonedProposalIsForgotten) {
   ASSERT_TRUE(store_proposal(directory(), std::nullopt));
   const auto begun = start_up(options_);
   ASSERT_TRUE(begun);
-  EXPECT_FALSE(std::get<FoundCluster>(begun->beginning).accepted);
+  EXPECT_FALSE(std::get<start::Create>(begun->beginning).accepted);
 }
 
 TEST_F(StartUpTest, DamagedProposalIsStorageErrorThatNamesFile) {
@@ -174,9 +174,9 @@ TEST_F(StartUpTest, RestoredDirectoryIsUnusedCopyUntilAnElection) {
   raft::Recovered& recovered = std::get<ResumeMember>(begun.value().beginning).opened.recovered;
   // Released versions have written this position.
   EXPECT_EQ(recovered.base, (raft::LogPosition{raft::Index(2), raft::Term(1)}));
-  EXPECT_TRUE(io::is_unused_copy(recovered));
+  EXPECT_TRUE(start::summary_of(recovered).is_unused_copy);
   recovered.hard_state.term = raft::Term(2);
-  EXPECT_FALSE(io::is_unused_copy(recovered));
+  EXPECT_FALSE(start::summary_of(recovered).is_unused_copy);
 }
 
 TEST_F(StartUpTest, MissingMemberListIsRefused) {

@@ -17,8 +17,9 @@ struct Part {
   Folders may_include;
 };
 
-const Folders kCore{"core/base",      "core/wire",  "core/raft",    "core/kv",     "core/replica",
-                    "core/discovery", "core/codec", "core/storage", "core/repair", "core/etcd"};
+const Folders kCore{"core/base",    "core/wire",      "core/raft",  "core/kv",
+                    "core/replica", "core/discovery", "core/codec", "core/storage",
+                    "core/repair",  "core/etcd",      "core/start"};
 
 Folders core_and(Folders others) {
   others.insert(others.end(), kCore.begin(), kCore.end());
@@ -37,6 +38,9 @@ const std::vector<Part> kParts{
     {"core/storage", {"core/base", "core/wire", "core/raft", "core/kv", "core/codec", "proto"}},
     {"core/repair",
      {"core/base", "core/wire", "core/raft", "core/kv", "core/codec", "core/storage", "proto"}},
+    {"core/start",
+     {"core/base", "core/raft", "core/kv", "core/discovery", "core/codec", "core/storage",
+      "core/repair"}},
     {"proto", {}},
     {"sim", kCore},
     {"io", core_and({"proto"})},

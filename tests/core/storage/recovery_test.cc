@@ -99,12 +99,10 @@ TEST(Recovery, RefusesLogThatLacksCommittedEntries) {
   EXPECT_TRUE(mentions(error_of(member_with_commit_index(4)), "entries 3 to 4 are missing"));
 }
 
-TEST(Recovery, RefusesLogWithoutMembers) {
+TEST(Recovery, LogWithoutMembersHasNoConfiguration) {
   const auto recovered = recover_log(member_of(state_of(4), {record_of(1, 1)}));
   ASSERT_TRUE(recovered);
-  const auto known = check_members_known(*recovered);
-  ASSERT_FALSE(known);
-  EXPECT_TRUE(mentions(known.error().message, "the list of members is missing"));
+  EXPECT_EQ(recovered->configuration(), nullptr);
 }
 
 // --- With snapshots -----------------------------------------------------------------------------

@@ -1,0 +1,144 @@
+#include "server/start/directory_reading.h"
+
+#include <filesystem>
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "core/codec/founding_codec.h"
+#include "core/codec/joining_codec.h"
+#include "io/import/value_check.h"
+#include "io/storage/hard_state_copy.h"
+#include "io/storage/state_replacement.h"
+#include "io/storage/stopped_member.h"
+#include "server/process/system.h"
+#include "server/start/etcd_directory.h"
+
+namespace anchor::server {
+namespace {
+
+// Returns nullopt if the file does not exist.
+template <typename Value>
+std::optional<Result<Value>> read_request(const std::string& directory, std::string_view name,
+                                          Result<Value> (*decode)(const Bytes&)) {
+  constexpr std::size_t kMostBytes = 1 << 20;
+  if (!io::has_entry(directory, name)) return std::nullopt;
+  const auto stored = io::read_small_file(std::filesystem::path(directory) / name, kMostBytes);
+  if (!stored) return failure(stored.error().message, Error::Kind::kSystem);
+  return decode(Bytes::copy_of(*stored));
+}
+
+start::Contents read_small_files(const std::string& directory) {
+  const auto has = std::bind_front(io::has_entry, directory);
+  const auto hard_state = io::HardStateCopy::read(directory);
+  return {.has_replacement = io::has_replacement(directory),
+          .has_database = has(io::kDatabaseFile),
+          .has_hard_state = has(io::kHardStateFile),
+          .id_in_hard_state = hard_state ? std::optional(hard_state->state.self.id) : std::nullopt,
+          .was_forced = has(io::kForcedFile),
+          .proposal = read_request(directory, io::kFoundingFile, codec::decode_founding_proposal),
+          .join_token = read_request(directory, io::kJoiningFile, codec::decode_join_token),
+          .etcd_folder = read_etcd_folder(directory)};
+}
+
+// `error` says why the member's files could not be loaded.
+start::MemberData examine_member(const std::string& directory, const Options& options,
+                                 const Error& error, DirectoryReading& reading) {
+  if (error.kind == Error::Kind::kLimit) return error;
+  auto damaged =
+      io::DamagedDirectory::open(directory, raft::ServerId(options.id), options.torn_commit_grace);
+  if (damaged) {
+    reading.damaged = *std::move(damaged);
+    return start::summary_of(reading.damaged->repair(), error);
+  }
+  Error why = damaged.error();
+  const std::string cause = storage::cause_of(error);
+  if (!why.message.contains(cause)) why = why.prefixed(cause + "; ");
+  // The more specific of two failures decides the advice.
+  const bool first_decides =
+      why.kind == Error::Kind::kOther || error.kind == Error::Kind::kUnreadable;
+  if (first_decides && !error.is_damage() && !why.is_damage()) why.kind = error.kind;
+  return why;
+}
+
+start::MemberData load_member(const Options& options, DirectoryUse use, DirectoryReading& reading) {
+  const std::string directory = io::whole_path(options.dir);
+  const auto database = io::LogStore::check(directory, io::LmdbMetaPages::kLeave);
+  if (!database) return examine_member(directory, options, database.error(), reading);
+  reading.database = *database;
+  if (database->failed_commit && use != DirectoryUse::kMetaPagesRewritten)
+    return start::InterruptedCommit{};
+  auto member =
+      io::LogStore::load(directory, *database,
+                         {.expected_id = raft::ServerId(options.id), .doubts_torn_commit = true});
+  if (!member) return examine_member(directory, options, member.error(), reading);
+  if (!*member) return start::NoMember{};
+  reading.member = *std::move(member);
+  return start::summary_of(reading.member->recovered.raft);
+}
+
+void load_salvaged(const Options& options, DirectoryReading& reading) {
+  auto member = io::StoppedMember::open_locked(options.dir);
+  auto data = member ? storage::salvage(member->stored, member->snapshots)
+                     : std::unexpected(member.error());
+  if (!data) {
+    reading.contents.salvaged = data.error();
+    return;
+  }
+  start::SalvagedMember summary = start::summary_of(*data);
+  if (const auto sound = io::check_values(data->state); !sound)
+    summary.unsound_value = sound.error();
+  reading.contents.salvaged = std::move(summary);
+  reading.salvaged = std::make_unique<storage::Salvaged>(*std::move(data));
+}
+
+void load_etcd_data(const Options& options, DirectoryReading& reading) {
+  auto data = io::read_etcd_member(etcd_folder_in(options.dir));
+  if (!data) {
+    reading.contents.etcd_data = data.error();
+    return;
+  }
+  const auto& origin = data->keys.origin();
+  reading.contents.etcd_data =
+      start::EtcdData{.holdings = data->holdings,
+                      .predecessor = origin ? std::optional(origin->meta.cluster_id) : std::nullopt,
+                      .has_access_control = data->keys.access()->enabled()};
+  reading.etcd_data = std::make_unique<io::EtcdMemberData>(*std::move(data));
+}
+
+}  // namespace
+
+DirectoryReading read_directory(const Options& options, DirectoryUse use) {
+  DirectoryReading reading{read_small_files(options.dir)};
+  if (use == DirectoryUse::kByOthers) return reading;
+  while (true) {
+    const start::Plan plan = start::plan_start(reading.contents, start_options(options));
+    const auto* needed = std::get_if<start::Load>(&plan.next);
+    if (needed == nullptr) return reading;
+    reading.salvaged.reset();
+    if (*needed == start::Load::kMember)
+      reading.contents.member = load_member(options, use, reading);
+    if (*needed == start::Load::kSalvaged) load_salvaged(options, reading);
+    if (*needed == start::Load::kEtcdData) load_etcd_data(options, reading);
+  }
+}
+
+start::Options start_options(const Options& options) {
+  start::Options chosen{
+      .self = {raft::ServerId(options.id), options.advertise, options.http_advertise},
+      .id_given = options.id_given,
+      .dir = options.dir,
+      .peers = options.peers,
+      .bootstrap_expect = options.bootstrap_expect,
+      .feature_level = options.feature_level,
+      .as_etcd = options.as_etcd,
+      .force_new_cluster = options.force_new_cluster,
+      .first_start_error = options.first_start_error,
+      .seed = fresh_seed()};
+  for (const std::string& id : options.founders) chosen.founders.emplace_back(id);
+  for (const auto& [id, address] : options.peer_addresses)
+    chosen.peer_addresses.emplace(id, address);
+  return chosen;
+}
+
+}  // namespace anchor::server

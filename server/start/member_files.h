@@ -1,0 +1,32 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "core/base/result.h"
+#include "core/discovery/founding.h"
+#include "core/discovery/joining.h"
+#include "io/storage/data_directory.h"
+#include "io/storage/log_store.h"
+#include "server/options/options.h"
+#include "server/start/phase.h"
+
+// The writes with which a server becomes a member.
+namespace anchor::server {
+
+// Stores the proposal that this server has accepted, to survive a restart; nullopt removes it.
+Result<void> store_proposal(const io::DataDirectory& directory,
+                            const std::optional<FoundingProposal>& accepted);
+// Makes the directory that of an initial member. Requires: the cluster exists.
+Result<io::OpenedLogStore> store_founder(const io::DataDirectory& directory, const std::string& id,
+                                         const FoundingProposal& proposal);
+// Makes the directory that of a member. Requires: the cluster has admitted this server.
+Result<io::OpenedLogStore> store_joiner(const io::DataDirectory& directory, const Joined& joined);
+// Records whether --force-new-cluster is given. Call before a member's files are created or opened.
+Result<void> remember_force(const Options& options, const io::DataDirectory& directory);
+
+// Stores what must be durable before the member sends a message, and logs what its directory held.
+// Ends the process if that fails.
+void prepare_member(ResumeMember& member, const PhaseContext& server);
+
+}  // namespace anchor::server
