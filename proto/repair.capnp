@@ -59,3 +59,15 @@ struct RepairAnswer {
   chunk @7 :Data;
   tail @8 :RepairTailReport;
 }
+
+# The file snapshots/fetched (core/repair/fetched_file.h).
+struct RepairFetched {
+  clusterId @0 :UInt64;
+  serverId @1 :Text;
+  incarnation @2 :UInt64;
+  boot @3 :UInt64;
+  after @4 :RepairPosition;
+  followsSnapshot @5 :Bool;
+  entries @6 :List(Record.Entry);
+  acknowledged @7 :UInt64;
+}

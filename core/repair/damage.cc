@@ -183,7 +183,32 @@ Result<Damage> examine(const storage::StoredMember& stored, storage::SnapshotFil
   if (has_database) examine_log(stored, covered, damage);
   if (!damage.holdings.members)
     damage.holdings.members = stored_members(stored, snapshots, state.cluster_id);
+  if (!damage.doubted_end) return damage;
+  auto fetched = load_fetched(snapshots, state);
+  if (!fetched) return std::unexpected(fetched.error());
+  damage.fetched = *std::move(fetched);
   return damage;
+}
+
+void mend_with(Mends& mends, raft::ClusterId cluster_id, const Fetched& fetched) {
+  if (fetched.follows_snapshot && !fetched.entries.empty()) mends.discarded = fetched.after.index;
+  for (const raft::Entry& entry : fetched.entries)
+    mends.records[entry.index] = codec::encode_log_record(cluster_id, entry);
+}
+
+Result<void> add_fetched(storage::StoredMember& stored, storage::SnapshotFiles& snapshots) {
+  const auto newest = storage::newest_state(stored);
+  if (!stored.last_commit_torn || !newest) return {};
+  const auto fetched = load_fetched(snapshots, newest->state);
+  if (!fetched) return std::unexpected(fetched.error());
+  if (!*fetched) return {};
+  Mends mends;
+  mend_with(mends, newest->state.cluster_id, **fetched);
+  add_mends(stored, mends);
+  stored.last_commit_torn = true;
+  if ((*fetched)->acknowledged > (*fetched)->after.index + (*fetched)->entries.size())
+    stored.write_ahead_damage = kAcknowledgedCommitLost;
+  return {};
 }
 
 void add_mends(storage::StoredMember& stored, const Mends& mends) {

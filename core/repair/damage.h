@@ -7,11 +7,15 @@
 
 #include "core/base/result.h"
 #include "core/codec/record_codec.h"
+#include "core/repair/fetched_file.h"
 #include "core/repair/holdings.h"
 #include "core/repair/repair_messages.h"
 #include "core/storage/recovery.h"
 
 namespace anchor::repair {
+
+inline constexpr const char* kAcknowledgedCommitLost =
+    "the last commit in raft.wal is damaged, and was acknowledged";
 
 // What is wrong with a directory from which a member cannot start, and what is left.
 struct Damage {
@@ -22,7 +26,8 @@ struct Damage {
   std::vector<Hole> holes{};  // ascending
   // The last commit is incomplete (doubt.h). This is the last intact entry, or else the snapshot's.
   std::optional<raft::LogPosition> doubted_end{};
-  raft::Index snapshot_index{};  // of the newest intact snapshot
+  std::optional<Fetched> fetched{};  // by earlier starts with that commit
+  raft::Index snapshot_index{};      // of the newest intact snapshot
   Holdings holdings{};
   bool has_access_control = false;
   std::uint64_t feature_level = 1;
@@ -48,7 +53,11 @@ struct Mends {
   // A snapshot makes the records up to this index unnecessary.
   raft::Index discarded{};
 };
+void mend_with(Mends& mends, raft::ClusterId cluster_id, const Fetched& fetched);
 // Changes `stored` as if the mends were written.
 void add_mends(storage::StoredMember& stored, const Mends& mends);
+// Adds the entries that starts have fetched for an incomplete last commit. They suit only a new
+// cluster (storage::salvage), since the doubt has not ended.
+Result<void> add_fetched(storage::StoredMember& stored, storage::SnapshotFiles& snapshots);
 
 }  // namespace anchor::repair

@@ -1,6 +1,7 @@
 #include "core/repair/doubt.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/assert.h"
 #include "core/kv/commands/command.h"
@@ -12,8 +13,15 @@ Doubt::Doubt(const Damage& damage, Duration grace)
       feature_level_(damage.feature_level),
       intact_end_(damage.doubted_end->index),
       stored_end_(*damage.doubted_end),
+      ends_with_snapshot_(stored_end_.index == damage.snapshot_index),
       time_left_(grace) {
-  ANCHOR_ASSERT(damage.holes.empty());
+  ANCHOR_ASSERT(damage.holes.empty() && damage.end_unknown.empty());
+  ANCHOR_ASSERT(!damage.state.hard_state.log_end_unknown);
+  ANCHOR_ASSERT(ends_with_snapshot_ || stored_end_.term <= term_);
+  if (damage.fetched) {
+    acknowledged_ = committed_ = damage.fetched->acknowledged;
+    resume(damage.fetched->after, damage.fetched->entries);
+  }
   if (!damage.holdings.members) return;
   for (const raft::Member& member : damage.holdings.members->members) {
     if (member.id != damage.state.self.id && !member.is_unnamed()) others_.insert(member.peer());
@@ -59,10 +67,11 @@ bool Doubt::extend(const std::vector<raft::Entry>& entries) {
 }
 
 bool Doubt::take(const Answer& answer) {
+  ANCHOR_ASSERT(answer.refusal.empty());
   // What an earlier leader counts may have been truncated since.
   const bool decides = answer.leads && answer.tail && answer.tail->term >= term_;
   if (decides || !answer.leads) acknowledged_ = std::max(acknowledged_, answer.acknowledged);
-  if (!answer.leads) committed_ = std::max(committed_, answer.acknowledged);
+  if (!answer.leads) note_committed(answer.acknowledged);
   if (decides || (answer.leads && !answer.tail)) counted_ = answer.acknowledged;
   if (!answer.tail) return take_from_release(answer);
 
@@ -91,6 +100,25 @@ bool Doubt::take_from_release(const Answer& answer) {
   return wants_more;
 }
 
+void Doubt::note_committed(raft::Index acknowledged) {
+  is_unstored_ |= acknowledged > std::max(committed_, stored_end_.index);
+  committed_ = std::max(committed_, acknowledged);
+}
+
+void Doubt::keep_visited() {
+  if (raft::at_least_as_up_to_date(end(), end_of(visited_))) return;
+  ANCHOR_ASSERT(visited_.entries.front().index == stored_end_.index.next());
+  ANCHOR_ASSERT(end_of(visited_).term <= term_);
+  best_ = visited_;
+  is_unstored_ = true;
+}
+
+// A long tail takes many answers. Until the last one, it is stored only when it has doubled.
+std::optional<Fetched> Doubt::take_unstored() {
+  if (visited_.bytes >= 2 * best_.bytes) keep_visited();
+  return std::exchange(is_unstored_, false) ? std::optional(fetched()) : std::nullopt;
+}
+
 void Doubt::heard_all_of(const raft::Peer& member) {
   if (unheard_.erase(member) == 0 || !unheard_.empty()) return;
   if (--passes_left_ > 0) unheard_ = others_;
@@ -98,23 +126,30 @@ void Doubt::heard_all_of(const raft::Peer& member) {
 
 // All logs with an entry of this term are parts of one log. Other continuations may be dead ends.
 void Doubt::end_visit() {
-  if (!raft::at_least_as_up_to_date(end(), end_of(visited_))) best_ = visited_;
+  keep_visited();
   if (end().term != term_) visited_ = {};
   wanted_.reset();
 }
 
 // The entries that follow the snapshot stay, because those who gave them may not answer again.
 void Doubt::continue_from(raft::LogPosition snapshot) {
+  ANCHOR_ASSERT(snapshot.index > stored_end_.index);
+  certain_end_ = snapshot;
+  ends_with_snapshot_ = true;
+  resume(std::exchange(stored_end_, snapshot), best_.entries);
+}
+
+// Keeps those of the entries that continue the stored log.
+void Doubt::resume(raft::LogPosition after, const std::vector<raft::Entry>& entries) {
   Continuation rest;
-  bool follows = false;
-  for (const raft::Entry& entry : best_.entries) {
+  bool follows = after == stored_end_;
+  for (const raft::Entry& entry : entries) {
     if (follows) {
       rest.bytes += raft::entry_bytes(entry);
       rest.entries.push_back(entry);
     }
-    follows |= snapshot == raft::LogPosition{entry.index, entry.term};
+    follows |= stored_end_ == raft::LogPosition{entry.index, entry.term};
   }
-  stored_end_ = certain_end_ = snapshot;
   best_ = visited_ = std::move(rest);
   end_visit();  // the next member need not continue what may be a dead end
 }
@@ -123,7 +158,7 @@ void Doubt::continue_from(raft::LogPosition snapshot) {
 // started in time is asked. A loss that is certain waits for a leader, like other damage.
 void Doubt::end_round() {
   if (is_over() || time_left_ > Duration()) return;
-  committed_ = std::max(committed_, counted_.value_or(raft::Index()));
+  note_committed(counted_.value_or(raft::Index()));
   timed_out_ = counted_ || !lacks_acknowledged();
 }
 

@@ -17,10 +17,18 @@ inline constexpr Duration kTornCommitGrace = 30s;
 // Finds the entries that an incomplete last commit may have had. A crash may have torn the commit,
 // or the member has acknowledged it and the disk has damaged it later. Both look alike.
 //
-// Such a commit only appended, and did so in the member's current term. A leader counts
-// acknowledgements only for entries of its own term. So the member keeps its promises if it gets
-// the longest part of that leader's log that a member holds. Entries that it never had do no harm:
-// the log is still a prefix of some leader's, as after an ordinary append.
+// Why an acknowledged write survives if a member that has it answers:
+//  1. A new term, a truncation and a new feature level go to the database, and not to the
+//     write-ahead file. So the commit only appended, in the member's current term.
+//  2. A leader counts acknowledgements only for entries of its own term. So if the commit has
+//     helped to commit anything, it had an entry of the current term.
+//  3. All logs that end in that term are prefixes of its leader's log, and are more up to date than
+//     logs that end earlier. So the most up-to-date continuation has all such entries that were in
+//     any answer, and it is only ever replaced by one that is at least as up to date.
+//  4. That continuation is stored before the next member is asked (fetched_file.h), and a later
+//     start begins with it. The member neither votes nor acknowledges until it is in the log.
+//  5. Entries that the member never had do no harm: the log is still a prefix of some leader's, as
+//     after an ordinary append.
 class Doubt {
  public:
   // The result of the search.
@@ -52,6 +60,9 @@ class Doubt {
   // Returns the entries to append to the log.
   const std::vector<raft::Entry>& entries() const { return best_.entries; }
   raft::LogPosition end() const { return end_of(best_); }
+  // Returns what must be stored before the next question; nullopt if that has not changed.
+  std::optional<Fetched> take_unstored();
+  Fetched fetched() const { return {stored_end_, ends_with_snapshot_, best_.entries, committed_}; }
   // Returns whether the log still lacks a committed entry that this member has acknowledged.
   bool lacks_acknowledged() const;
   Finding finding() const;
@@ -65,14 +76,19 @@ class Doubt {
 
   raft::LogPosition end_of(const Continuation& continuation) const;
   bool is_committed() const { return end_of(visited_) == certain_end_; }
+  void resume(raft::LogPosition after, const std::vector<raft::Entry>& entries);
+  void keep_visited();
   bool extend(const std::vector<raft::Entry>& entries);
   bool take_from_release(const Answer& answer);
+  void note_committed(raft::Index acknowledged);
   void heard_all_of(const raft::Peer& member);
 
   raft::Term term_;
   std::uint64_t feature_level_;
   raft::Index intact_end_;
   raft::LogPosition stored_end_;
+  bool ends_with_snapshot_;
+  bool is_unstored_ = false;
   // The most up-to-date continuation so far, and that of the member that is being asked.
   Continuation best_;
   Continuation visited_;

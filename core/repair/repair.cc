@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/assert.h"
+
 namespace anchor::repair {
 namespace {
 
@@ -90,6 +92,7 @@ void Repair::begin_round() {
 }
 
 void Repair::answered(Instant now, const Result<Answer>& answer) {
+  ANCHOR_ASSERT(!outcome_ && (receive_ || !round_.addresses.empty()), "a call is open");
   fills_ = false;
   if (receive_) {
     // A broken connection must not cost a long download.
@@ -108,7 +111,7 @@ void Repair::answered(Instant now, const Result<Answer>& answer) {
   } else {
     troubles_.erase(address);
     take(*answer);
-    if (doubt_ && doubt_->take(*answer)) return;
+    if (doubt_ && doubt_->take(*answer)) return keep_fetched();
     fills_ = fill(answer->entries);
     if (fills_) {
       // All members are asked for the next hole, this one first.
@@ -122,6 +125,7 @@ void Repair::answered(Instant now, const Result<Answer>& answer) {
   if (doubt_) {
     doubt_->end_visit();
     offer_fetched(damage_, doubt_->entries());
+    keep_fetched();
   }
   conclude();
   if (outcome_) return;
@@ -145,7 +149,9 @@ void Repair::take(const Answer& answer) {
   if (raft::at_least_as_up_to_date(end, round_.offered_end)) round_.offered_end = end;
 }
 
-// Returns whether the entries were a part of the first hole.
+// Returns whether the entries were a part of the first hole. They are those that this log had: a
+// member gives them only if its log has the same term at the hole's end or after it, or if both
+// know them to be committed (holdings.cc). A crash loses nothing, since the hole is found again.
 bool Repair::fill(const std::vector<raft::Entry>& entries) {
   std::vector<Hole>& holes = damage_.holes;
   if (entries.empty() || holes.empty() || !damage_.end_unknown.empty()) return false;
@@ -205,6 +211,8 @@ Result<bool> Repair::verify_snapshot() {
   return false;
 }
 
+// A snapshot has only committed entries. If it reaches a hole's snapshot_needed(), the records up
+// to the hole are either in it, or a dead end.
 void Repair::drop_covered_holes() {
   for (const Hole& hole : damage_.holes) {
     if (hole.snapshot_needed() <= damage_.snapshot_index) mends_.discarded = hole.last;
@@ -237,6 +245,7 @@ void Repair::conclude() {
   if (outcome_) return;
   if (damage_.doubted_end && damage_.holes.empty() && !doubt_) {
     doubt_.emplace(damage_, grace_);
+    offer_fetched(damage_, doubt_->entries());
     round_ = {};
   }
   if (doubt_ && doubt_->is_over()) end_doubt();
@@ -250,27 +259,37 @@ void Repair::conclude() {
   }
 }
 
+void Repair::keep_fetched() {
+  const std::optional<Fetched> fetched = doubt_->take_unstored();
+  if (!fetched) return;
+  if (const auto stored = store_fetched(snapshots_, damage_.state, *fetched); !stored) {
+    outcome_ = Refused{"cannot store the entries of other members: " + stored.error().message,
+                       Refused::WayOut::kRestart};
+  }
+}
+
 void Repair::end_doubt() {
+  ANCHOR_ASSERT(damage_.holes.empty() && doubt_->fetched().after == damage_.doubted_end);
   if (doubt_->lacks_acknowledged()) {
-    damage_.end_unknown = "the last commit in raft.wal is damaged, and was acknowledged";
+    damage_.end_unknown = kAcknowledgedCommitLost;
   } else {
-    // The stored records may end before the snapshot.
-    if (damage_.doubted_end->index == damage_.snapshot_index && !doubt_->entries().empty())
-      mends_.discarded = damage_.snapshot_index;
-    for (const raft::Entry& entry : doubt_->entries())
-      mends_.records[entry.index] = codec::encode_log_record(damage_.state.cluster_id, entry);
+    mend_with(mends_, damage_.state.cluster_id, doubt_->fetched());
     outcome_ = Mended{std::move(mends_), doubt_->finding()};
   }
   damage_.doubted_end.reset();
   doubt_.reset();
 }
 
+// The log may have had acknowledged entries. Giving it up loses none of them: a leader exists, and
+// so has all that were committed, and the member does not vote until it has that leader's commit
+// index (core/raft/election.h). The term and the vote stay, so it never votes twice.
 void Repair::give_up_log(const std::string& reason) {
   if (damage_.alone()) {
     outcome_ = Refused{"there is no other voter", Refused::WayOut::kRestore};
   } else if (!damage_.may_shorten()) {
     outcome_ = Refused{"a server repairs this by itself only from feature level 5 on"};
   } else {
+    ANCHOR_ASSERT(round_.of_leader != nullptr && !damage_.state.notes.contradicted);
     codec::StableState state = damage_.state;
     state.hard_state.log_end_unknown = true;
     state.notes.members = round_.of_leader;

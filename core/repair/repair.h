@@ -44,7 +44,7 @@ using Outcome = std::variant<Mended, Shortened, Refused>;
 //  3. It gives up its log, but only if there is a leader. Until then it could not vote either way,
 //     and its files may be the best that the cluster has left.
 // If the last commit is incomplete, it then fetches what that may have had (doubt.h).
-// It has no clock, and writes only that snapshot.
+// It has no clock, and writes only what it has fetched, beside the snapshots.
 class Repair {
  public:
   struct Call {
@@ -96,6 +96,7 @@ class Repair {
   void drop_covered_holes();
   void end_round(Instant now);
   void conclude();
+  void keep_fetched();
   void end_doubt();
   std::string awaited() const;
   void give_up_log(const std::string& reason);

@@ -86,6 +86,11 @@ Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots, const Re
   const raft::Index last_record = incomplete ? last_record_in(stored.records) : raft::Index();
   if (!incomplete && !(stored.hard_state_file && read_hard_state_file(*stored.hard_state_file)))
     damage.emplace_back("the file hardstate is missing or damaged, which loses no keys");
+  if (!incomplete && stored.last_commit_torn) {
+    damage.emplace_back(
+        "the last commit in raft.wal is incomplete, which loses no acknowledged write if a crash "
+        "tore it");
+  }
   if (incomplete) {
     damage.push_back(cause_of(member.error()));
     member = recover_intact_part(std::move(stored), snapshots, replay);

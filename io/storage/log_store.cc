@@ -223,6 +223,7 @@ Result<OpenedLogStore> LogStore::count_start(const DataDirectory& directory, Loa
                                                *std::move(file), *std::move(copy), obsolete,
                                                member.raft));
   Result<void> renewed = WriteAheadFile::remove(directory.path());
+  if (renewed) renewed = repair::remove_fetched(*snapshots);
   if (renewed) renewed = store->fit_write_ahead_file();
   if (!renewed) return std::unexpected(renewed.error());
   store->note_places();

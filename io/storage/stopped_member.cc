@@ -76,7 +76,10 @@ Result<StoppedMember> StoppedMember::open_locked(const std::string& directory) {
   if (const auto plain = check_file_kinds(directory); !plain) return std::unexpected(plain.error());
   Result<storage::StoredMember> stored = read_database(directory);
   if (!stored) return failure(storage::cause_of(stored.error()));
-  return StoppedMember{std::nullopt, *std::move(stored), SnapshotFiles::for_reading(directory)};
+  SnapshotFiles snapshots = SnapshotFiles::for_reading(directory);
+  if (const auto added = repair::add_fetched(*stored, snapshots); !added)
+    return std::unexpected(added.error());
+  return StoppedMember{std::nullopt, *std::move(stored), std::move(snapshots)};
 }
 
 }  // namespace anchor::io

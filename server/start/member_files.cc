@@ -126,6 +126,12 @@ void prepare_member(ResumeMember& member, const PhaseContext& server) {
   if (server.options.force_new_cluster)
     log.warn("remove --force-new-cluster: it acts again only after a start without it");
   if (const auto ignored = ignored_etcd_folder(server.options)) log.warn(*ignored);
+  if (member.has_dropped_commit) {
+    log.warn(
+        "has dropped an incomplete last commit of raft.wal. After a crash or a power failure, it "
+        "was not acknowledged; if the disk damaged it instead, its writes are lost",
+        Fields().add("event", log_event::kCommitUnconfirmed));
+  }
   log_recovery(opened, server.history, log);
   io::give_up_damaged_snapshots(server.directory, opened);
 }

@@ -112,12 +112,15 @@ class Starter {
   }
 
   Result<void> mend() {
-    const Error cause = std::get<start::DamagedMember>(reading_.contents.member).cause;
+    const auto damaged = std::get<start::DamagedMember>(reading_.contents.member);
+    const Error& cause = damaged.cause;
     auto opened = std::exchange(reading_.damaged, nullptr)->finish(directory_);
     if (!opened) return std::unexpected(opened.error());
     if (cause.kind != Error::Kind::kTornCommit) opened->mended = storage::cause_of(cause);
     reading_.contents.member = start::summary_of(opened->recovered);
     member_ = ResumeMember{*std::move(opened)};
+    const auto& doubt = std::get<repair::Mended>(*damaged.outcome).doubt;
+    member_->has_dropped_commit = doubt && damaged.members && damaged.members->voters.size() == 1;
     return {};
   }
 

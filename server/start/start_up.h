@@ -21,6 +21,8 @@ struct ResumeMember {
   io::OpenedLogStore opened;
   // The other members may know another address.
   bool may_have_moved = true;
+  // The last commit was incomplete, and there is no other member to ask.
+  bool has_dropped_commit = false;
 };
 struct RepairMember {
   std::unique_ptr<io::DamagedDirectory> directory;

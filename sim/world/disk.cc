@@ -307,6 +307,7 @@ void Disk::count_start(const storage::RecoveredMember& recovered,
   const auto slot = storage::next_slot_for(image_.hard_state_file, image_.stable);
   image_.next_slot = slot.value_or(storage::kSecondHardStateSlot);
   slot ? store_second_copy() : renew_second_copy();
+  ANCHOR_ASSERT(repair::remove_fetched(snapshots_.files()).has_value());
 }
 
 void Disk::drop_last_commit() {
