@@ -57,6 +57,7 @@ PeerAdmission::Handlers Server::peer_handlers() {
                               const auto& reply) { phase_->answer_repair(question, reply); },
       .standing = [this] { return phase_->standing(); },
       .members = [this] { return phase_ ? phase_->members() : nullptr; },
+      .outdated = [this] { unconfirmed_->refused_as_outdated(); },
       .shuts_down = [this] { return shutdown_.begun(); },
       .accepts_hosts = [this] { return tls_.certificates().accepts_hosts(); }};
 }
@@ -193,6 +194,7 @@ bool Server::turn() {
 void Server::tick() {
   clients_.tick();
   tls_.tick();
+  if (node_) unconfirmed_->follow(node_->replica());
   if (options_.as_etcd && !shutdown_.begun()) follow_etcd_lifecycle();
   if (history_.mending() && node_ && !node_->mends() && directory_.is_at_its_path())
     history_.set_mending(false);
@@ -322,6 +324,7 @@ void Server::become_member(ResumeMember member) {
   if (const auto fits = tls_.set_accepts_hosts(accepts_hosts); !fits)
     exit_with(log_, kExitUsage, "TLS: " + fits.error().message);
   prepare_member(member, phase_context());
+  unconfirmed_.emplace(directory_, log_);
   if (opened.recovered.features.access_index != raft::Index() &&
       !options_.tls.authenticates_peers()) {
     log_.warn(open_peer_port_warning(options_.tls));

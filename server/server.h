@@ -25,6 +25,7 @@
 #include "server/server_tls.h"
 #include "server/start/phase.h"
 #include "server/start/start_up.h"
+#include "server/start/unconfirmed_commit.h"
 
 namespace anchor::server {
 
@@ -84,10 +85,11 @@ class Server {
   io::PeerTransport transport_;
   HttpService clients_;
   ServerTls tls_;
-  // The server has either a phase, or the other two.
+  // The server has either a phase, or the other three.
   std::unique_ptr<Phase> phase_;
   std::unique_ptr<Node> node_;
   std::unique_ptr<AddressChange> addresses_;
+  std::optional<UnconfirmedCommit> unconfirmed_;
   Turns turns_;
   io::Timer tick_timer_;
   Shutdown shutdown_;

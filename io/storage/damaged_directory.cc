@@ -37,6 +37,7 @@ Result<void> give_up_log(const DataDirectory& directory, const codec::StableStat
   Result<void> done = make_given_up_folder(directory);
   if (done) done = move_aside(directory.path_of(kDatabaseFile), folder);
   if (done) done = move_aside(directory.path_of(wal::kFileName), folder);
+  if (done) done = directory.remove_file(kLostCommitFile);
   if (!done) return done;
   done = db::write_new_database(directory.path(), state, [&](const LmdbTransaction& transaction) {
     const Bytes members = codec::encode_membership(state.cluster_id, *state.notes.members);
@@ -128,7 +129,12 @@ Result<OpenedLogStore> DamagedDirectory::finish(const DataDirectory& directory) 
     if (const Result<void> done = give_up_log(directory, shortened->state); !done)
       return std::unexpected(done.error());
   } else {
-    opening.mends = std::get<repair::Mended>(outcome).mends;
+    const auto& [mends, doubt] = std::get<repair::Mended>(outcome);
+    opening.mends = mends;
+    if (doubt && doubt->timed_out) {
+      if (const auto noted = directory.write_file_durably(kUnconfirmedCommitFile, {}); !noted)
+        return std::unexpected(noted.error());
+    }
   }
   auto opened = LogStore::open(directory, opening);
   if (!opened) return std::unexpected(opened.error());

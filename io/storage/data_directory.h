@@ -21,6 +21,10 @@ inline constexpr std::string_view kFoundingFile = "founding";
 inline constexpr std::string_view kJoiningFile = "joining";
 // Exists while the member's last start had --force-new-cluster.
 inline constexpr std::string_view kForcedFile = "forced";
+// The grace period has ended the doubt about a last commit, and the member has not caught up since.
+inline constexpr std::string_view kUnconfirmedCommitFile = "commit-unconfirmed";
+// Another member has then shown that the commit was acknowledged, so the log must be given up.
+inline constexpr std::string_view kLostCommitFile = "commit-lost";
 
 // Another process uses the directory.
 struct DirectoryInUse {

@@ -30,6 +30,8 @@ class PeerAdmission final : public io::PeerTransportHandler {
     std::function<Standing()> standing;
     std::function<raft::SharedConfiguration()> members;
 
+    // Called before the process ends because its directory is outdated.
+    std::function<void()> outdated;
     std::function<bool()> shuts_down;
     // Returns whether a certificate may identify a member by its host.
     std::function<bool()> accepts_hosts;
