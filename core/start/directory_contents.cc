@@ -50,7 +50,8 @@ SalvagedMember summary_of(const storage::Salvaged& data) {
   return {.id = data.id,
           .members = data.log.configuration(),
           .has_entries = data.log.last().index > raft::Index(),
-          .diverged = data.diverged};
+          .diverged = data.diverged,
+          .gap = data.incomplete ? data.damage.at(0) : ""};
 }
 
 }  // namespace anchor::start

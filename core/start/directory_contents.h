@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <variant>
 
 #include "core/base/result.h"
@@ -54,6 +55,8 @@ struct SalvagedMember {
   raft::SharedConfiguration members;
   bool has_entries = true;
   bool diverged = false;
+  // Says why entries that the member had stored are missing; else empty.
+  std::string gap{};
   std::optional<Error> unsound_value{};
 };
 

@@ -187,9 +187,18 @@ std::optional<Plan> plan_force(const Contents& contents, const Options& options)
   const auto* data = std::get_if<SalvagedMember>(&contents.salvaged);
   if (data == nullptr) return undecided(contents, options, {.next = Load::kSalvaged});
   if (!data->has_entries) return unusable("this member has no data yet");
-  if (data->members->members.size() == 1 && data->members->find(data->id) != nullptr)
-    return std::nullopt;
+  const bool is_alone =
+      data->members->members.size() == 1 && data->members->find(data->id) != nullptr;
+  if (is_alone && data->gap.empty()) return std::nullopt;
   if (data->diverged) return unusable("its data has differed from the majority's");
+  // The missing entries may be most keys, or the one that switched access control on.
+  if (!data->gap.empty()) {
+    return refuse(
+        kStorage,
+        "--force-new-cluster: " + options.dir + " is incomplete: " + data->gap +
+            ". Nothing was changed. Use another member or a backup, or run 'anchorctl recover " +
+            options.dir + "', which shows what would be lost");
+  }
   if (data->unsound_value) return unusable(data->unsound_value->message);
   return Plan{{kLock}, Force{}, data->id, data->members->accepts_hosts};
 }

@@ -8,6 +8,7 @@
 #include "io/storage/offline_directory.h"
 #include "io/storage/state_replacement.h"
 #include "server/process/system.h"
+#include "server/start/directory_reading.h"
 #include "server/start/start_errors.h"
 
 namespace anchor::server {
@@ -48,18 +49,13 @@ Result<io::OpenedLogStore> recover_in_place(const Options& options,
 ForcedRecovery::ForcedRecovery(ForceCluster beginning, const PhaseContext& context)
     : Phase(context),
       data_(std::move(beginning.data)),
-      patience_ends_(boottime_now() + 4 * context.options.election_timeout),
+      force_(*data_, start_options(context.options),
+             boottime_now() + 4 * context.options.election_timeout),
       opener_(context.loop, log()),
       timer_(context.loop, [this] { ask_all(); }) {}
 
 void ForcedRecovery::ask_all() {
-  // A member that was added later is only in the options.
-  std::set<std::string> addresses(server().options.peers.begin(), server().options.peers.end());
-  const raft::Configuration& members = *data_->log.configuration();
-  for (const raft::Member& member : members.members) addresses.insert(member.address);
-  if (const raft::Member* self = members.find(data_->id)) addresses.erase(self->address);
-  addresses.erase(server().options.advertise);
-  running_.clear();
+  const std::set<std::string>& addresses = force_.begin_round();
   open_calls_ = addresses.size();
   if (addresses.empty()) return recover();
   // This object outlives its calls: it has a result only when none is open.
@@ -75,11 +71,7 @@ void ForcedRecovery::take_standing(const std::string& address, const Result<Stan
     refuse_if_tls_failed(address, standing.error());
     return ask_older_server(address);
   }
-  if (const auto objection = objection_to_force(data_->cluster_id, data_->id, *standing))
-    refuse(address, *objection);
-  const auto* member = std::get_if<MemberStanding>(&*standing);
-  if (member != nullptr && member->cluster_id == data_->cluster_id)
-    running_ += (running_.empty() ? "" : ", ") + address;
+  if (const auto objection = force_.take(address, *standing)) refuse(address, *objection);
   end_call();
 }
 
@@ -111,11 +103,10 @@ void ForcedRecovery::refuse_if_tls_failed(const std::string& address, const Erro
 
 void ForcedRecovery::end_call() {
   if (--open_calls_ > 0) return;
-  if (!running_.empty() && boottime_now() < patience_ends_)
-    return timer_.start(kForceRoundInterval);
-  if (!running_.empty()) {
-    log().warn("old members still run, without a leader, at " + running_ +
-               ": stop them; their directories may have newer writes");
+  if (!force_.may_act(boottime_now())) return timer_.start(kForceRoundInterval);
+  for (const std::string& address : force_.running()) {
+    log().warn("an old member still runs, without a leader, at " + address +
+               ": stop it; its directory may have newer writes");
   }
   recover();
 }
@@ -128,7 +119,7 @@ void ForcedRecovery::refuse(const std::string& address, const std::string& objec
 
 void ForcedRecovery::recover() {
   for (const std::string& damage : data_->damage)
-    log().warn("--force-new-cluster: the directory is damaged, and writes may be lost: " + damage);
+    log().warn("--force-new-cluster: the directory is damaged: " + damage);
   auto kept = std::make_shared<std::string>();
   opener_.open(
       [this, kept] {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "core/storage/salvage.h"
+#include "core/start/forced_start.h"
 #include "io/loop/loop_handles.h"
 #include "server/start/member_opener.h"
 #include "server/start/phase.h"
@@ -38,10 +38,8 @@ class ForcedRecovery final : public Phase {
   void recover();
 
   std::unique_ptr<storage::Salvaged> data_;  // the lane's thread takes it
-  // Members that run get this long to elect a leader.
-  const Instant patience_ends_;
+  start::ForcedStart force_;
   std::size_t open_calls_ = 0;
-  std::string running_;  // the addresses of the members that have answered in this round
   bool closed_ = false;
   MemberOpener opener_;
   io::Timer timer_;

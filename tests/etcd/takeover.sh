@@ -157,10 +157,16 @@ force() {
   local id
   id=$(ctl 1 member list | grep m1,)
   kill_members 1
-  # m1 gives the others four of its own election timeouts to elect a leader.
-  start anchor 1 --force-new-cluster --election-timeout 10000
+  await OK ctl 2 put after restore
+  await_serving 2 3
+  start anchor 1 --force-new-cluster
   expect_exit 1 11 'knows the leader m[23]'
   kill_members 2 3
+  start anchor 2
+  await_log 2 'member of a cluster'
+  start anchor 1 --force-new-cluster
+  expect_exit 1 11 'forms a quorum with m2. Remove the flag'
+  kill_members 2
   start anchor 1 --force-new-cluster
   await after.restore ctl 1 get after
   expect "$id" ctl 1 member list
