@@ -79,6 +79,8 @@ struct EtcdData {
 };
 
 struct Contents {
+  // Set if the directory was moved away under its server: where that went on, or else empty.
+  std::optional<std::string> successor{};
   // A forced start was interrupted while it replaced the files.
   bool has_replacement = false;
   bool has_database = false;

@@ -297,6 +297,16 @@ std::optional<Plan> plan_etcd_folder(const Contents& contents, const Options& op
 }  // namespace
 
 Plan plan_start(const Contents& contents, const Options& options) {
+  if (contents.successor) {
+    return refuse(
+        kIdentity,
+        options.dir +
+            " is outdated: it was moved away while its server ran, and that server went on in " +
+            (contents.successor->empty() ? "the original place" : *contents.successor) +
+            ". Use that directory, and move it only while the server is stopped. If it is lost, "
+            "delete " +
+            options.dir + "/outdated to start without the later writes");
+  }
   if (contents.has_replacement)
     return undecided(contents, options, {{kFinishReplacement}, PlanAgain{}});
   if (auto plan = plan_etcd_folder(contents, options)) return *std::move(plan);

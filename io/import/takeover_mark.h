@@ -2,17 +2,14 @@
 
 #include <filesystem>
 #include <optional>
-#include <string_view>
 
 #include "core/base/result.h"
 #include "core/codec/standing_codec.h"
+#include "io/storage/start_guards.h"
 
 // The mark is a file in the folder of etcd's log. etcd takes it for the log's last file, and fails
 // on it. Each function takes the folder "member".
 namespace anchor::io {
-
-inline constexpr std::string_view kTakeoverMarkFile =
-    "ffffffffffffffff-0000000000000000.wal.used-by-anchor.wal";
 
 bool has_takeover_mark(const std::filesystem::path& folder);
 // Returns nullopt if there is none.

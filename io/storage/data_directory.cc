@@ -96,6 +96,24 @@ std::unexpected<Error> plain_error(const DataDirectoryFailure& why) {
   return failure(std::visit([](const auto& each) { return each.message; }, why));
 }
 
+// Returns the path that the file has now; empty if that is unknown.
+std::filesystem::path present_path(const File& file) {
+  std::error_code unknown;
+  return std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(file.descriptor()),
+                                       unknown);
+}
+
+// The file's existence is the mark, so it need not be written atomically.
+Result<void> mark_outdated(const File& directory, const std::string& successor) {
+  const auto file = directory.open_within(kOutdatedFile, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW);
+  if (!file) return std::unexpected(file.error());
+  Result<void> done = file->write_at(0, as_bytes(successor + "\n"));
+  if (done) done = file->sync();
+  if (::fsync(directory.descriptor()) != 0)
+    return std::unexpected(system_error("cannot sync it", errno));
+  return done;
+}
+
 }  // namespace
 
 bool has_entry(const std::string& directory, std::string_view name) {
@@ -177,6 +195,10 @@ bool DataDirectory::is_at_its_path() const {
 
 Result<void> DataDirectory::lock_again() {
   if (is_at_its_path()) {
+    // All files may have moved together, as with 'mv DIR/* OTHER'.
+    if (auto other = File::open(present_path(lock_.file).parent_path(), O_RDONLY | O_DIRECTORY);
+        other && abandoned_.empty())
+      abandoned_.push_back(*std::move(other));
     const auto locked = lock_file();
     return locked ? Result<void>() : plain_error(locked.error());
   }
@@ -191,8 +213,23 @@ Result<void> DataDirectory::lock_again() {
   if (!opened) return plain_error(opened.error());
   if (Result<void> vacant = check_no_server_files(path_); !vacant) return vacant;
   const std::lock_guard guard(*mutex_);
-  lock_ = std::move(opened->lock_);
+  abandoned_.push_back(std::exchange(lock_, std::move(opened->lock_)).directory);
   return {};
+}
+
+std::string DataDirectory::mark_abandoned() {
+  std::string text;
+  for (const File& old : std::exchange(abandoned_, {})) {
+    const bool is_own = !FilePlace(old, path_).is_lost();
+    if (is_own || !old.open_within(kDatabaseFile, O_PATH)) continue;
+    const Result<void> marked = mark_outdated(old, path_);
+    text += (text.empty() ? "this server goes on in " + path_ : "") + "; its old files in " +
+            present_path(old).string() +
+            (marked ? " are marked as outdated"
+                    : " lack all further writes, but cannot be marked (" + marked.error().message +
+                          "): start no server there");
+  }
+  return text;
 }
 
 std::string DataDirectory::path_of(std::string_view name) const {

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
@@ -25,6 +26,8 @@ inline constexpr std::string_view kForcedFile = "forced";
 inline constexpr std::string_view kUnconfirmedCommitFile = "commit-unconfirmed";
 // Another member has then shown that the commit was acknowledged, so the log must be given up.
 inline constexpr std::string_view kLostCommitFile = "commit-lost";
+// The directory was moved away under its server. The file has the path at which the server went on.
+inline constexpr std::string_view kOutdatedFile = "outdated";
 
 // Another process uses the directory.
 struct DirectoryInUse {
@@ -77,6 +80,9 @@ class DataDirectory {
   // Creates and locks the directory again. Refuses a path that is on another volume now, and
   // another directory that is in use or has a server's files.
   Result<void> lock_again();
+  // Marks the directories to which the member's files had moved before lock_again(), so that no
+  // server starts there. Returns a text for the operator; empty if there are none.
+  std::string mark_abandoned();
 
  private:
   // Both are locked: the file for older versions and network file systems, and the directory so
@@ -94,6 +100,7 @@ class DataDirectory {
   std::string mount_point_;
   std::unique_ptr<std::mutex> mutex_ = std::make_unique<std::mutex>();  // for Lock::of_directory
   Lock lock_;
+  std::vector<File> abandoned_;
 };
 
 }  // namespace anchor::io

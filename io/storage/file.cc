@@ -42,6 +42,13 @@ Result<File> File::open(const std::string& path, int flags) {
   return *std::move(*file);
 }
 
+Result<File> File::open_within(std::string_view name, int flags) const {
+  const std::string path(name);
+  const int descriptor = ::openat(descriptor_, path.c_str(), flags | O_CLOEXEC, kOwnerOnly);
+  if (descriptor < 0) return std::unexpected(system_error("cannot open " + path, errno));
+  return File(descriptor, path);
+}
+
 File::File(File&& other) noexcept
     : descriptor_(std::exchange(other.descriptor_, -1)), path_(std::move(other.path_)) {}
 

@@ -33,6 +33,8 @@ class File {
   static Result<File> open(const std::string& path, int flags);
   // Returns nullopt if the file does not exist.
   static Result<std::optional<File>> open_if_exists(const std::string& path, int flags);
+  // Opens a file of this directory, wherever that has moved.
+  Result<File> open_within(std::string_view name, int flags) const;
 
   File(File&& other) noexcept;
   File& operator=(File&& other) noexcept;

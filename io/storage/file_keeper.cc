@@ -85,6 +85,7 @@ std::string FileKeeper::missing_file() const {
   if (directory_.lock_is_lost())
     return directory_.is_at_its_path() ? directory_.path_of("LOCK") : directory_.path();
   if (std::string path = store_.missing_file(); !path.empty()) return path;
+  if (std::string path = guards_.missing_file(); !path.empty()) return path;
   while (true) {
     const std::optional<raft::LogPosition> snapshot = needed_snapshot();
     const FilePlace place(path_of(snapshot));
@@ -105,6 +106,8 @@ Result<void> FileKeeper::check() {
 
 Result<void> FileKeeper::write_again() {
   Result<void> done = directory_.lock_is_lost() ? directory_.lock_again() : Result<void>();
+  // A crash must not leave the database without them.
+  if (done) done = guards_.write_missing_files();
   if (done) {
     done = store_.write_missing_files();
     if (!done && done.error().kind != Error::Kind::kMissing) return done;
@@ -120,6 +123,8 @@ Result<void> FileKeeper::write_again() {
   now.failure = done ? "" : done.error().message;
   now.snapshot = done && lacks_snapshot ? snapshot : std::nullopt;
   now.lasts = !done || now.snapshot || !missing_file().empty();
+  // Until now, the old files were the only complete ones. With the next commit, they are outdated.
+  if (!now.lasts) now.old_files = directory_.mark_abandoned();
   next_attempt_.reset();
   if (now.lasts)
     next_attempt_ = Clock::now() + (done ? kPauseBeforeAttempt : kPauseAfterFailedAttempt);

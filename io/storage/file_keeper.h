@@ -11,6 +11,7 @@
 
 #include "io/storage/data_directory.h"
 #include "io/storage/log_store.h"
+#include "io/storage/start_guards.h"
 
 namespace anchor::io {
 
@@ -28,6 +29,8 @@ class FileKeeper {
     std::string failure{};  // of the last attempt to write the files
     // Set if all else is back, and only this snapshot is missing.
     std::optional<raft::LogPosition> snapshot{};
+    // When the loss is over: what has become of files that were moved away; else empty.
+    std::string old_files{};
   };
   // Saves a snapshot, and returns its position.
   using Save = std::function<Result<raft::LogPosition>()>;
@@ -61,6 +64,7 @@ class FileKeeper {
   std::mutex disk_mutex_;  // held while these are used
   DataDirectory& directory_;
   LogStore& store_;
+  const StartGuards guards_{directory_.path()};
   std::optional<Clock::time_point> next_attempt_;  // set while a loss lasts
   bool finished_ = false;
   std::condition_variable wakes_;

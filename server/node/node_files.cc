@@ -59,7 +59,10 @@ void NodeFiles::report() {
         "cannot write the vanished files; will retry: " + loss_.failure + "; " + warning()->next,
         Fields().add("event", log_event::kFilesVanished));
   }
-  if (!loss_.lasts && (is_new || before.lasts)) log_.info("the vanished files are written again");
+  if (loss_.lasts || !(is_new || before.lasts)) return;
+  log_.info("the vanished files are written again");
+  if (!loss_.old_files.empty())
+    log_.warn(loss_.old_files, Fields().add("event", log_event::kFilesVanished));
 }
 
 std::optional<monitor::Warning> NodeFiles::warning() const {

@@ -122,6 +122,8 @@ void prepare_member(ResumeMember& member, const PhaseContext& server) {
   // Never zero, which stands for an older version without start numbers.
   opened.recovered.start_number = fresh_seed() | 1;
   exit_unless_stored(log, forget_other_histories(server.options, opened, log));
+  // The note may have vanished during a long phase.
+  exit_unless_stored(log, remember_force(server.options, server.directory));
   exit_unless_stored(log, keep_etcd_out(server.options, server.directory));
   if (server.options.force_new_cluster)
     log.warn("remove --force-new-cluster: it acts again only after a start without it");
