@@ -24,6 +24,14 @@ struct EtcdHoldings {
   lastMemberChange @6 :UInt64;
   isRestored @7 :Bool;
   restoredDigest @8 :UInt64;
+  logEnd @9 :EtcdLogEnd;
+}
+
+struct EtcdLogEnd {
+  commitIndex @0 :UInt64;
+  lastIndex @1 :UInt64;
+  lastOtherWrite @2 :UInt64;
+  revocations @3 :List(UInt64);
 }
 
 struct TakeoverPlan {

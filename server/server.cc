@@ -257,7 +257,10 @@ std::vector<monitor::Warning> Server::warnings() const {
   if (quota_.warning()) all.push_back(*quota_.warning());
   if (auto doubt = admission_.doubt_about_cluster()) all.push_back({*std::move(doubt)});
   if (!addresses_->refusal().empty()) {
-    all.push_back({addresses_->refusal(), "correct its --advertise and --http-advertise"});
+    all.push_back({addresses_->refusal(),
+                   options_.as_etcd
+                       ? "correct its --initial-advertise-peer-urls and --advertise-client-urls"
+                       : "correct its --advertise and --http-advertise"});
   }
   if (node_->snapshots().fails()) {
     all.push_back({"cannot save a snapshot, so its log grows",

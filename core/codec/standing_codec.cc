@@ -30,6 +30,13 @@ void write_holdings(proto::EtcdHoldings::Builder to, const EtcdHoldings& holding
   to.setLastMemberChange(holdings.last_member_change);
   to.setIsRestored(holdings.restored_digest.has_value());
   to.setRestoredDigest(holdings.restored_digest.value_or(0));
+  if (!holdings.log_end) return;
+  const std::vector<std::uint64_t>& revocations = holdings.log_end->revocations;
+  auto end = to.initLogEnd();
+  end.setCommitIndex(holdings.log_end->commit_index);
+  end.setLastIndex(holdings.log_end->last_index);
+  end.setLastOtherWrite(holdings.log_end->last_other_write);
+  end.setRevocations(kj::arrayPtr(revocations.data(), revocations.size()));
 }
 
 void write_plan(proto::TakeoverPlan::Builder to, const TakeoverPlan& plan) {
@@ -74,6 +81,12 @@ EtcdHoldings read_holdings(proto::EtcdHoldings::Reader from) {
                         .last_write = from.getLastWrite(),
                         .last_member_change = from.getLastMemberChange()};
   if (from.getIsRestored()) holdings.restored_digest = from.getRestoredDigest();
+  if (from.hasLogEnd()) {
+    const auto end = from.getLogEnd();
+    holdings.log_end = {end.getCommitIndex(), end.getLastIndex(), end.getLastOtherWrite()};
+    for (const std::uint64_t index : end.getRevocations())
+      holdings.log_end->revocations.push_back(index);
+  }
   for (const proto::EtcdMember::Reader member : from.getMembers()) {
     holdings.members.push_back({.id = member.getId(),
                                 .name = std::string(wire::as_text(member.getName())),

@@ -24,6 +24,17 @@ struct EtcdMember {
   friend bool operator==(const EtcdMember&, const EtcdMember&) = default;
 };
 
+// The last entries in the log of a member of etcd.
+struct EtcdLogEnd {
+  std::uint64_t commit_index = 0;  // a lower bound
+  std::uint64_t last_index = 0;
+  // The writes after `last_other_write` are exactly these revocations of leases, ascending.
+  std::uint64_t last_other_write = 0;
+  std::vector<std::uint64_t> revocations{};
+
+  friend bool operator==(const EtcdLogEnd&, const EtcdLogEnd&) = default;
+};
+
 // What a directory of etcd holds. Ids and indexes are etcd's.
 struct EtcdHoldings {
   std::uint64_t cluster = 0;
@@ -38,6 +49,7 @@ struct EtcdHoldings {
   std::uint64_t last_member_change = 0;
   // The digest of the data, if a restore has written the directory and no etcd has changed it.
   std::optional<std::uint64_t> restored_digest{};
+  std::optional<EtcdLogEnd> log_end{};  // version 0.4.0 does not report it
 
   friend bool operator==(const EtcdHoldings&, const EtcdHoldings&) = default;
 };

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/base/hash.h"
 #include "core/base/text.h"
 #include "core/raft/types/successor.h"
@@ -37,6 +38,31 @@ std::string named(const EtcdMember& member) {
          member.address;
 }
 
+// Returns whether the member's writes after `applied` only revoke leases, and were certainly never
+// committed. A leader that is stopped last logs such entries by itself, when leases expire.
+//
+// A committed entry is in the logs of a quorum, and stays there. The holdings have no terms, so
+// every log that reaches the index counts as having the entry. The quorum is that of `voters` only
+// if no change of members is pending. The leases remain, and expire again.
+bool has_only_void_revocations(const EtcdHoldings& held, std::uint64_t applied,
+                               const std::vector<EtcdStanding>& voters) {
+  if (!held.log_end || held.log_end->last_other_write > applied) return false;
+  const auto first = std::ranges::find_if(held.log_end->revocations,
+                                          [&](std::uint64_t index) { return index > applied; });
+  if (first == held.log_end->revocations.end()) return false;
+  std::size_t holders = 0;
+  for (const EtcdStanding& voter : voters) {
+    const std::optional<EtcdLogEnd>& end = voter.holdings.log_end;
+    if (!end || end->commit_index >= *first || voter.holdings.last_member_change > applied)
+      return false;
+    holders += end->last_index >= *first ? 1 : 0;
+  }
+  return 2 * holders <= voters.size();
+}
+
+// Every acknowledged write is in the database or the log of some voter. Databases apply the same
+// entries in order, so the source's has those of all others. It remains to show that no log has a
+// later write, and that no change of members could have added an unknown voter.
 // Requires: all voters have answered.
 std::optional<Takeover::Refuse> refusal_of_logs(const std::vector<EtcdStanding>& voters,
                                                 const EtcdStanding& source) {
@@ -44,12 +70,15 @@ std::optional<Takeover::Refuse> refusal_of_logs(const std::vector<EtcdStanding>&
   const std::string lacking = ", but the newest database, that of " + source.self.id.name() +
                               ", ends with entry " + std::to_string(applied);
   for (const EtcdStanding& voter : voters) {
+    ANCHOR_ASSERT(voter.holdings.cluster == source.holdings.cluster);
+    ANCHOR_ASSERT(voter.holdings.consistent_index <= source.holdings.consistent_index);
     const std::string log = "etcd's log on " + voter.self.id.name();
     if (const std::uint64_t index = voter.holdings.last_member_change; index > applied) {
       return {{"a change of members is pending: " + log + " has it as entry " +
                std::to_string(index) + lacking + kStopEtcdCleanly}};
     }
-    if (const std::uint64_t index = voter.holdings.last_write; index > applied) {
+    if (const std::uint64_t index = voter.holdings.last_write;
+        index > applied && !has_only_void_revocations(voter.holdings, applied, voters)) {
       return {{"an acknowledged write may be lost: " + log + " has a write as entry " +
                std::to_string(index) + lacking + kStopEtcdCleanly}};
     }
@@ -68,6 +97,7 @@ std::optional<Takeover::Refuse> refusal_of_logs(const std::vector<EtcdStanding>&
 
 Takeover::Takeover(Options options, std::optional<TakeoverPlan> marked)
     : options_(std::move(options)), random_(options_.seed), plan_(std::move(marked)) {
+  ANCHOR_ASSERT(!plan_ || plan_->find(plan_->source) != nullptr);
   // The source has stopped before it stored the cluster.
   has_outdated_mark_ = is_source();
   if (has_outdated_mark_) plan_.reset();
@@ -248,7 +278,12 @@ std::optional<Takeover::Refuse> Takeover::refusal_of_members() const {
   return std::nullopt;
 }
 
+// etcd must acknowledge nothing after the logs were checked. A voter marks its directory only for a
+// plan with the fingerprint of what it holds, and removes the mark only when the source has given
+// that plan up. A plan never returns, since each has a random id. So when all voters have shown
+// this plan, their directories are as they were checked, and no etcd starts on them again.
 void Takeover::lead(const std::vector<EtcdStanding>& voters, Output& output) {
+  ANCHOR_ASSERT(!lacks_answers() && (!plan_ || is_source()));
   std::vector<std::uint64_t> fingerprints;
   fingerprints.reserve(voters.size());
   for (const EtcdStanding& voter : voters) fingerprints.push_back(fingerprint_of(voter));

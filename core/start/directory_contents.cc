@@ -30,7 +30,8 @@ bool is_unused_copy(const raft::Recovered& recovered) {
 
 bool EtcdFolder::is_foreign() const {
   if (!mark) return false;
-  return !*mark || (consistent_index && *consistent_index != (*mark)->consistent_index);
+  // An etcd that fails on the mark first creates a missing database, without an index.
+  return !*mark || (consistent_index > 0U && *consistent_index != (*mark)->consistent_index);
 }
 
 IntactMember summary_of(const raft::Recovered& recovered) {

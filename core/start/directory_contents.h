@@ -71,11 +71,19 @@ struct EtcdFolder {
   // Returns whether the folder has other data than that for which it was marked.
   bool is_foreign() const;
 };
+// What the data needs of a resource, and what this server has.
+struct Fit {
+  std::uint64_t needed_bytes = 0;
+  std::uint64_t present_bytes = 0;
+};
 struct EtcdData {
   EtcdHoldings holdings;
   // As in Takeover::Options.
   std::optional<raft::ClusterId> predecessor{};
   bool has_access_control = false;
+  Fit memory{};
+  Fit free_disk{};
+  Fit quota{};
 };
 
 struct Contents {

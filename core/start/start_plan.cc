@@ -234,6 +234,22 @@ std::optional<Refuse> foresee(const TakeOver& takeover, const Options& options) 
   return Refuse{kStorage, {"cannot take over from etcd: " + refusal->why}};
 }
 
+// Returns the resources that are too small, with their figures; empty if the data fits.
+std::string shortage_of(const EtcdData& data, bool with_quota) {
+  constexpr std::uint64_t kMiB = 1 << 20;
+  std::string text;
+  const auto add = [&text](const Fit& fit, const std::string& resource) {
+    if (fit.needed_bytes <= fit.present_bytes) return;
+    text += (text.empty() ? "the data needs " : "; it needs ") +
+            std::to_string((fit.needed_bytes + kMiB - 1) / kMiB) + " MiB of " + resource +
+            ", but this server has " + std::to_string(fit.present_bytes / kMiB) + " MiB";
+  };
+  add(data.memory, "memory");
+  add(data.free_disk, "free disk space with --disk-reserve");
+  if (with_quota) add(data.quota, "quota (--quota-backend-bytes, or half of the memory)");
+  return text;
+}
+
 // Has no steps: nothing changes until all voters have answered.
 Plan plan_takeover(const EtcdData& data, const std::optional<TakeoverPlan>& marked,
                    const Options& options) {
@@ -242,12 +258,22 @@ Plan plan_takeover(const EtcdData& data, const std::optional<TakeoverPlan>& mark
     return refuse_etcd_folder(options.dir +
                               "/member has the mark of another member: delete that file");
   }
+  // A voter that refuses never answers, so no directory gets a mark. With a mark it is too late,
+  // since the cluster may exist. A restore must start even above its quota, to let clients delete.
+  const std::string shortage = shortage_of(data, !held.restored_digest);
+  if (!shortage.empty() && !marked && !options.skip_size_check) {
+    return refuse_etcd_folder(
+        "cannot take over from etcd: " + shortage +
+        ". Nothing was changed. Give the server more, or start etcd and delete keys. To go on at "
+        "the risk that writes are refused or the server ends, give --skip-size-check");
+  }
   Founder self = options.self;
   if (marked) self.id = marked->find(held.member)->id;
   const auto is_other = [&](const EtcdMember& each) { return each.id != held.member; };
   TakeOver takeover{{self, held, data.predecessor, data.has_access_control, options.seed},
                     marked,
                     options.force_new_cluster && std::ranges::any_of(held.members, is_other)};
+  takeover.shortage = shortage_of(data, true);
   takeover.foreseen = foresee(takeover, options);
   return {{}, std::move(takeover), self.id, true};
 }

@@ -25,6 +25,7 @@ struct Options {
   std::uint64_t feature_level = kv::kFeatureLevel;
   bool as_etcd = false;
   bool force_new_cluster = false;
+  bool skip_size_check = false;
   std::string first_start_error{};
   std::uint64_t seed = 0;
 };
@@ -78,6 +79,8 @@ struct TakeOver {
   // The plan for which an earlier start has marked the directory.
   std::optional<TakeoverPlan> marked{};
   bool ignores_force = false;
+  // Says why the data may not fit, although the takeover goes on; else empty.
+  std::string shortage{};
   // How the takeover will end, if no other server can change that. The server listens first, so
   // that the others learn the cause.
   std::optional<Refuse> foreseen{};

@@ -45,15 +45,18 @@ std::string key_value_head(const kv::Item& item) {
   return message;
 }
 
-// etcd's tools take a file's revision from its last record. So if the newest revision has only
-// deleted keys, one of them gets a tombstone.
-std::optional<BoltRecord> last_tombstone(const kv::Store& store, std::size_t place) {
+// etcd's tools take a file's revision from its last record. So if no key has the newest revision,
+// the key that was deleted last gets a tombstone with it. Without a history, an unused key does.
+std::optional<BoltRecord> last_tombstone(const kv::Store& store,
+                                         const std::vector<const kv::Item*>& items) {
+  if (store.revision() <= (items.empty() ? kv::Revision(1) : items.back()->mod_revision()))
+    return std::nullopt;
   const kv::History& history = store.history();
-  if (history.size() == 0) return std::nullopt;
-  const kv::Change& change = history[history.size() - 1];
-  if (change.after) return std::nullopt;
-  BoltRecord record{revision_key(change.revision, place) + "t", {}};
-  protozero::pbf_writer(record.value).add_bytes(kEtcdKey, change.key().data(), change.key().size());
+  const bool has_deleted = history.size() > 0 && !history[history.size() - 1].after;
+  std::string key(has_deleted ? history[history.size() - 1].key() : "anchor-revision");
+  while (store.tree().find(key) != nullptr) key += '_';
+  BoltRecord record{revision_key(store.revision(), items.size()) + "t", {}};
+  protozero::pbf_writer(record.value).add_bytes(kEtcdKey, key);
   return record;
 }
 
@@ -63,7 +66,7 @@ BoltBucket key_bucket(const kv::Store& store) {
   items->reserve(store.tree().size());
   for (auto at = store.tree().begin(); at.valid(); at.next()) items->push_back(at.item().get());
   std::ranges::stable_sort(*items, {}, &kv::Item::mod_revision);
-  const auto tombstone = last_tombstone(store, items->size());
+  const auto tombstone = last_tombstone(store, *items);
   const auto record = [items, tombstone](std::size_t i) -> BoltRecord {
     if (i == items->size()) return *tombstone;
     const kv::Item& item = *(*items)[i];

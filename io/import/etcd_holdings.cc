@@ -84,6 +84,21 @@ std::uint64_t applied_index_of(const EtcdLog& log, const EtcdTables& tables,
   return applied;
 }
 
+// Takes all entries up to `known` for writes of any kind.
+EtcdLogEnd end_of_log(const EtcdLog& log, std::uint64_t known) {
+  constexpr std::size_t kMostRevocations = 4096;
+  EtcdLogEnd end{log.commit_index(), std::max(log.last_index(), known), known};
+  for (const EtcdEntry& entry : log.entries()) {
+    if (entry.index <= known || entry.changes_members()) continue;
+    end.revocations.push_back(entry.index);
+    if (entry.kind == EtcdEntry::Kind::kRevoke && end.revocations.size() <= kMostRevocations)
+      continue;
+    end.last_other_write = entry.index;
+    end.revocations.clear();
+  }
+  return end;
+}
+
 // Returns the last files of the log that have consecutive numbers, in their order.
 Result<std::vector<std::string>> etcd_log_files(const std::filesystem::path& folder) {
   std::map<std::uint64_t, std::string> paths;
@@ -169,6 +184,7 @@ Result<EtcdHoldings> holdings_of(const Bolt& database, const EtcdLog& log,
       if (entry.index > *consistent) last = std::max(last, entry.index);
     }
   }
+  holdings.log_end = end_of_log(log, std::max(holdings.applied_index, base->index));
   auto members = etcd_members_at(holdings.applied_index, snapshot, log, tables->members);
   if (!members) return std::unexpected(members.error());
   holdings.members = *std::move(members);
@@ -194,7 +210,8 @@ Result<EtcdMemberData> read_etcd_member(const std::filesystem::path& folder) {
   const auto store = keys.to_store({.feature_level = kv::kFeatureLevel});
   if (!store) return error_at(path, store.error());
   if (log.is_restored()) holdings->restored_digest = store->digest();
-  return EtcdMemberData{*std::move(file), *std::move(holdings), std::move(keys)};
+  return EtcdMemberData{*std::move(file), *std::move(holdings), std::move(keys),
+                        store->size_bytes()};
 }
 
 }  // namespace anchor::io

@@ -54,6 +54,7 @@ class EtcdLog {
   std::uint64_t cluster() const { return cluster_; }
   // A lower bound: etcd does not sync it.
   std::uint64_t commit_index() const { return commit_index_; }
+  std::uint64_t last_index() const { return last_index_; }
   // Ascending by index, without those that a later leader has replaced.
   const std::vector<EtcdEntry>& entries() const { return entries_; }
   // Returns the snapshot from which etcd would start. Fails if the log does not continue it.

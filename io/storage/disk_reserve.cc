@@ -17,12 +17,9 @@ namespace anchor::io {
 namespace {
 
 // The reserve file is deleted when less than little() is free beside it, and created again when
-// plenty() is free without it. In between, nothing changes.
+// room_for_reserve() is free without it. In between, nothing changes.
 std::uint64_t little(std::uint64_t reserve_bytes) {
   return reserve_bytes / 4;
-}
-std::uint64_t plenty(std::uint64_t reserve_bytes) {
-  return reserve_bytes + reserve_bytes / 2;
 }
 
 constexpr std::uint64_t kNever = std::numeric_limits<std::uint64_t>::max();
@@ -81,7 +78,7 @@ DiskRoomFound DiskReserve::look(std::uint64_t needed_bytes, bool writing,
     found.short_of_disk = true;
     return found;
   }
-  found.short_of_disk = left < plenty(bytes_) + needed_bytes || !keep();
+  found.short_of_disk = left < room_for_reserve(bytes_) + needed_bytes || !keep();
   found.problem = problem_;
   return found;
 }

@@ -24,6 +24,10 @@ struct DiskRoomFound {
 
 // Returns `bytes`, or a quarter of a small volume, so that room for data is left.
 std::uint64_t fitting_reserve(const std::string& directory, std::uint64_t bytes);
+// Returns the free space from which on a reserve of this size is created.
+inline std::uint64_t room_for_reserve(std::uint64_t reserve_bytes) {
+  return reserve_bytes + reserve_bytes / 2;
+}
 
 // Reserves disk space with a file that has no other use. When the rest of the disk is nearly full,
 // the file is deleted, and its space serves operations that free more: deletes, and the compaction

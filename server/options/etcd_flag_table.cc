@@ -187,7 +187,9 @@ std::string etcd_help() {
          "Usage: anchor etcd [FLAGS], or etcd [FLAGS] if the program has that name\n\n"
          "A flag may also be a variable, such as ETCD_DATA_DIR, or a key in the YAML of "
          "--config-file.\n"
-         "--print-config prints the resulting options of anchor, and --version the versions.\n\n"
+         "--print-config prints the resulting options of anchor, and --version the versions.\n"
+         "The options of 'anchor --help' are flags here too, except for this server's addresses.\n"
+         "--skip-size-check lets a takeover go on although the data may not fit.\n\n"
          "These flags have etcd's meaning and defaults:\n" +
          flags_with(kTranslated) + "\nThese only tune etcd, and have no effect:\n" +
          flags_with(kIgnored) +

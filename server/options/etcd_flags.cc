@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "server/options/option_table.h"
 #include "server/options/options_file.h"
 
 namespace anchor::server {
@@ -34,6 +35,60 @@ Result<void> set_etcd_flag(EtcdFlags& flags, const EtcdFlag& flag, EtcdValue val
   return {};
 }
 
+// Returns what stands for the value of an option of anchor; empty if there is no such option.
+std::string_view own_placeholder(std::string_view name) {
+  if (name == kSkipSizeCheck) return kSwitch;
+  const auto option = std::ranges::find(option_table(), name, &Option::name);
+  return option == option_table().end() ? "" : option->placeholder;
+}
+
+Result<void> set_own_option(EtcdFlags& flags, const std::string& name, EtcdValue value) {
+  if (own_placeholder(name).contains("yes|no")) {
+    const Result<std::string> text = switch_text(value.text);
+    if (!text) return failure(value.name + ": " + text.error().message);
+    value.text = *text == "true" ? "yes" : "no";
+  }
+  flags.own_options.insert_or_assign(name, std::move(value));
+  return {};
+}
+
+// Reads the flag at `at`, and moves on to its value if that is the next word.
+Result<void> read_own_option(std::span<const std::string> arguments, std::size_t& at,
+                             const std::string& name, EtcdFlags& flags) {
+  // etcd's URLs have defaults, which would override these options.
+  constexpr std::array<std::pair<std::string_view, const char*>, 6> kReplaced{
+      {{"listen", "listen-peer-urls"},
+       {"port", "listen-peer-urls"},
+       {"advertise", "initial-advertise-peer-urls"},
+       {"http-listen", "listen-client-urls"},
+       {"http-port", "listen-client-urls"},
+       {"http-advertise", "advertise-client-urls"}}};
+  const std::string& word = arguments[at];
+  const std::string written = word.substr(0, word.find('='));
+  const std::string_view placeholder = own_placeholder(name);
+  if (placeholder.empty())
+    return failure(in_quotes(written) + " is not a flag of etcd that anchor knows");
+  for (const auto& [own, of_etcd] : kReplaced) {
+    if (name == own) return failure(written + ": with etcd's command line, give --" + of_etcd);
+  }
+  EtcdValue value{placeholder.contains("yes|no") ? "yes" : "", written, "flag " + written};
+  if (written != word) {
+    value.text = word.substr(written.size() + 1);
+  } else if (at + 1 < arguments.size() && !arguments[at + 1].starts_with('-')) {
+    value.text = arguments[++at];
+  }
+  if (value.text.empty()) return failure(written + " needs a value");
+  return set_own_option(flags, name, std::move(value));
+}
+
+// Not every option has a variable: Kubernetes and deployers set some, such as ETCD_PORT.
+bool has_own_variable(std::string_view name) {
+  constexpr std::array<std::string_view, 8> kNames{
+      kSkipSizeCheck, "accept-older-copies", "forget-contradiction", "torn-commit-grace",
+      "disk-reserve", "feature-level",       "io-threads",           "tls-transition"};
+  return std::ranges::count(kNames, name) > 0;
+}
+
 Result<void> read_etcd_variables(const Environment& environment, EtcdFlags& flags) {
   constexpr std::string_view kPrefix = "ETCD_";
   for (const auto& [variable, text] : environment) {
@@ -41,7 +96,10 @@ Result<void> read_etcd_variables(const Environment& environment, EtcdFlags& flag
     std::string name = lower_case(variable.substr(kPrefix.size()));
     std::ranges::replace(name, '_', '-');
     const EtcdFlag* flag = find_etcd_flag(name);
-    if (flag == nullptr) {
+    if (has_own_variable(name) && !text.empty()) {
+      if (auto set = set_own_option(flags, name, {text, variable, "environment " + variable}); !set)
+        return set;
+    } else if (flag == nullptr) {
       flags.notes.push_back(variable + " in the environment is not a flag of etcd");
     } else if (auto set = set_etcd_flag(flags, *flag, {text, variable, "environment " + variable});
                !set) {
@@ -68,8 +126,10 @@ Result<void> read_etcd_arguments(std::span<const std::string> arguments, EtcdFla
       continue;
     }
     const EtcdFlag* flag = find_etcd_flag(name);
-    if (flag == nullptr)
-      return failure(in_quotes(written) + " is not a flag of etcd that anchor knows");
+    if (flag == nullptr) {
+      if (auto read = read_own_option(arguments, i, name, flags); !read) return read;
+      continue;
+    }
     std::string text = written == word ? "true" : word.substr(written.size() + 1);
     if (written == word && !flag->is_switch) {
       if (++i == arguments.size()) return failure(written + " needs a value");

@@ -14,6 +14,9 @@
 
 namespace anchor::server {
 
+// A switch of anchor that exists only with this command line.
+inline constexpr const char* kSkipSizeCheck = "skip-size-check";
+
 // A flag of etcd 3.4 to 3.7. Its name may also be written with "experimental-" before it.
 struct EtcdFlag {
   enum class Use : std::uint8_t {
@@ -40,6 +43,8 @@ struct EtcdValue {
 struct EtcdFlags {
   // By the names in the table. No value is empty: etcd takes that for its default.
   std::map<std::string, EtcdValue, std::less<>> values{};
+  // anchor's options that etcd lacks, by name. They override the others, and no file replaces them.
+  std::map<std::string, EtcdValue> own_options{};
   std::vector<std::string> notes{};
   bool has_empty_cluster = false;  // the flag --initial-cluster is given without a value
   bool help = false;

@@ -32,6 +32,13 @@ class FlagTranslator {
           &Self::tokens, &Self::passwords, &Self::logging, &Self::log_files}) {
       if (const Result<void> done = (this->*step)(); !done) return std::unexpected(done.error());
     }
+    for (const auto& [name, value] : flags_.own_options) {
+      if (name == kSkipSizeCheck) {
+        result_.skip_size_check = value.text == "yes";
+      } else {
+        set(name, value);
+      }
+    }
     if (!ignored_.empty())
       result_.notes.push_back("these only tune etcd, and have no effect in anchor: " + ignored_);
     return std::move(result_);

@@ -14,6 +14,7 @@ struct TranslatedFlags {
   std::vector<std::string> notes;
   // As in Options.
   bool force_new_cluster = false;
+  bool skip_size_check = false;
   std::string first_start_error{};
   std::vector<std::string> lowered_limits{};
   std::vector<std::string> void_guards{};

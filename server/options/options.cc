@@ -337,6 +337,7 @@ std::expected<Options, Exit> parse_as_etcd(std::span<const std::string> argument
   options.void_guards = std::move(translated->void_guards);
   options.as_etcd = true;
   options.force_new_cluster = translated->force_new_cluster;
+  options.skip_size_check = translated->skip_size_check;
   options.first_start_error = std::move(translated->first_start_error);
   if (const auto applied = apply_all(translated->chosen, options); !applied)
     return fails(applied.error());

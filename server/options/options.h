@@ -117,9 +117,10 @@ struct Options {
   // Whether SIGHUP ends the server if the terminal of this process has closed.
   bool ends_with_terminal = false;
 
-  // The server was started with etcd's command line. The next two fields are only for that.
+  // The server was started with etcd's command line. The next three fields are only for that.
   bool as_etcd = false;
   bool force_new_cluster = false;
+  bool skip_size_check = false;
   // If not empty, why these options cannot be those of a server without data. As in etcd, a later
   // start does not need --initial-cluster.
   std::string first_start_error;

@@ -108,11 +108,7 @@ void load_etcd_data(const Options& options, DirectoryReading& reading) {
     reading.contents.etcd_data = data.error();
     return;
   }
-  const auto& origin = data->keys.origin();
-  reading.contents.etcd_data =
-      start::EtcdData{.holdings = data->holdings,
-                      .predecessor = origin ? std::optional(origin->meta.cluster_id) : std::nullopt,
-                      .has_access_control = data->keys.access()->enabled()};
+  reading.contents.etcd_data = summary_of(*data, options);
   reading.etcd_data = std::make_unique<io::EtcdMemberData>(*std::move(data));
 }
 
@@ -143,6 +139,7 @@ start::Options start_options(const Options& options) {
       .feature_level = options.feature_level,
       .as_etcd = options.as_etcd,
       .force_new_cluster = options.force_new_cluster,
+      .skip_size_check = options.skip_size_check,
       .first_start_error = options.first_start_error,
       .seed = fresh_seed()};
   for (const std::string& id : options.founders) chosen.founders.emplace_back(id);

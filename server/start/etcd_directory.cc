@@ -6,8 +6,11 @@
 #include <utility>
 
 #include "io/import/takeover_mark.h"
+#include "io/storage/disk_reserve.h"
 #include "io/storage/history_budget.h"
 #include "io/storage/offline_directory.h"
+#include "io/system/control_groups.h"
+#include "io/system/memory_budget.h"
 
 namespace anchor::server {
 namespace {
@@ -58,6 +61,23 @@ std::optional<start::EtcdFolder> read_etcd_folder(const std::string& directory) 
   if (folder.has_mark())
     folder.consistent_index = stored_consistent_index(etcd_folder_in(directory));
   return folder;
+}
+
+start::EtcdData summary_of(const io::EtcdMemberData& data, const Options& options) {
+  // For the program itself, and for the log's files.
+  constexpr std::uint64_t kBaseBytes = 8 << 20;
+  const std::uint64_t size = data.size_bytes;
+  const std::uint64_t reserve = io::fitting_reserve(options.dir, options.disk_reserve_bytes);
+  const auto volume = io::volume_of(options.dir);
+  const auto& origin = data.keys.origin();
+  return {.holdings = data.holdings,
+          .predecessor = origin ? std::optional(origin->meta.cluster_id) : std::nullopt,
+          .has_access_control = data.keys.access()->enabled(),
+          .memory = {io::MemoryBudget::needed_for(size) + kBaseBytes, io::usable_memory_bytes()},
+          // Beside the first snapshot, the next one must fit.
+          .free_disk = {2 * size + io::room_for_reserve(reserve) + kBaseBytes,
+                        volume ? volume->free : UINT64_MAX},
+          .quota = {size + 1, settings_for(options, data.keys).quota_bytes}};
 }
 
 bool does_etcd_run(const std::string& directory) {

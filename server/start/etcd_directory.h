@@ -17,6 +17,8 @@ namespace anchor::server {
 std::filesystem::path etcd_folder_in(const std::string& directory);
 // Returns nullopt if the folder does not exist, or has no file.
 std::optional<start::EtcdFolder> read_etcd_folder(const std::string& directory);
+// Also measures whether the data fits this server.
+start::EtcdData summary_of(const io::EtcdMemberData& data, const Options& options);
 bool does_etcd_run(const std::string& directory);
 
 // Stores the plan that this server has accepted; nullopt removes the mark.

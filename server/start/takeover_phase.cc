@@ -23,6 +23,7 @@ TakeoverPhase::TakeoverPhase(TakeOver beginning, const PhaseContext& context)
       data_(std::move(beginning.data)),
       holdings_(beginning.options.holdings),
       ignores_force_(beginning.ignores_force),
+      shortage_(std::move(beginning.shortage)),
       takeover_(std::move(beginning.options), std::move(beginning.marked)),
       next_report_(boottime_now() + kProgressInterval),
       opener_(context.loop, log()),
@@ -35,6 +36,7 @@ void TakeoverPhase::start() {
                  .add("member", hex16(holdings_.member))
                  .add("consistent_index", holdings_.consistent_index)
                  .add("keys", data_->keys.keys().size()));
+  if (!shortage_.empty()) log().warn("writes may be refused: " + shortage_);
   if (ignores_force_) {
     log().warn(
         "--force-new-cluster has no effect on a directory of etcd. To drop the other members, "

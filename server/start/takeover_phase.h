@@ -39,6 +39,7 @@ class TakeoverPhase final : public Phase {
   std::unique_ptr<io::EtcdMemberData> data_;  // the lane's thread takes it
   const EtcdHoldings holdings_;
   const bool ignores_force_;
+  const std::string shortage_;
   Takeover takeover_;
   bool over_ = false;
   bool must_join_ = false;
