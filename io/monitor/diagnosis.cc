@@ -479,7 +479,7 @@ class Examination {
                                      : " does not answer " + cluster_.observer()) +
               ", but " + other->id + " hears it",
           node.endpoint.empty()
-              ? "start it with --http-advertise"
+              ? "start it with --http-advertise or --advertise-client-urls"
               : "check the network from " + cluster_.observer() + " to " + node.endpoint);
     } else if (votes(cluster_, node)) {
       return;

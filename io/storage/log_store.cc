@@ -66,6 +66,7 @@ Result<void> make_member(const DataDirectory& directory, const codec::StableStat
   Result<void> done =
       directory.write_file_durably(kHardStateFile, storage::new_hard_state_file(initial).view());
   if (done) done = WriteAheadFile::remove(directory.path());
+  if (done) done = directory.remove_file(kLostCommitFile);
   if (done) done = db::write_new_database(directory.path(), initial, fill);
   if (done) done = db::install_new_database(directory.path());
   return done;

@@ -9,6 +9,7 @@ Driver::Driver(const Setup& setup) : world_(setup) {
   world_.add_witness(*this);
   world_.add_witness(checks_);
   world_.add_witness(repair_checks_);
+  world_.add_witness(force_checks_);
   world_.add_witness(neighbour_checks_);
   world_.add_witness(work_checks_);
   if (setup.steady) world_.add_witness(steady_checks_);

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "sim/checks/all_checks.h"
+#include "sim/checks/force_checks.h"
 #include "sim/checks/neighbour_checks.h"
 #include "sim/checks/repair_checks.h"
 #include "sim/checks/steady_checks.h"
@@ -65,6 +66,7 @@ class Driver final : private Witness {
   World world_;
   AllChecks checks_{world_};
   RepairChecks repair_checks_{world_, checks_.checker()};
+  ForceChecks force_checks_{checks_.checker()};
   NeighbourChecks neighbour_checks_;
   WorkChecks work_checks_{world_.setup()};
   SteadyChecks steady_checks_{world_};

@@ -38,6 +38,7 @@ void FaultInjector::start() {
          [this] { driver_.perform(Damage{any_node(), draw(2) == 0, up_to(500ms)}); });
   repeat(faults_.rots, [this] { rot(); });
   repeat(faults_.torn_commits, [this] { tear_commits(); });
+  repeat(faults_.forced_starts, [this] { force(); });
   repeat(faults_.copies, [this] {
     driver_.perform(CopyDisk{any_node()});
     driver_.after(up_to(faults_.copies.longest), [this] {
@@ -229,6 +230,7 @@ void FaultInjector::tear_commit(Server server) {
 void FaultInjector::tear_commits() {
   if (std::ranges::any_of(driver_.world().nodes(), &Node::needs_repair) && draw(8) != 0) return;
   if (draw(3) == 0) return tear_commit(any_node());
+  if (choices_.below(4, Stream::kStarts) == 0) return lose_power_twice();
   const Duration longest = faults_.torn_commits.longest;
   const Duration lead = up_to(300ms);
   if (draw(2) == 0)
@@ -239,6 +241,56 @@ void FaultInjector::tear_commits() {
       if (node.up())
         driver_.perform(Crash{.server = {node.number}, .power_lost = true, .down = up_to(longest)});
     }
+  });
+}
+
+// A server with a damaged commit hears all others but one. After the second failure, that one is
+// back, and the others may take longer than the grace period.
+void FaultInjector::lose_power_twice() {
+  const Server late{draw(driver_.size())};
+  const Server damaged{draw(driver_.size())};
+  const Duration first = up_to(300ms);
+  const Duration second = first + 100ms + up_to(500ms);
+  const auto crash_all = [this, damaged](Duration longest) {
+    for (const Node& node : driver_.world().nodes()) {
+      const Duration down = node.number == damaged.number ? 20ms : longest / 2 + up_to(longest / 2);
+      driver_.perform(Crash{.server = {node.number}, .power_lost = true, .down = down});
+    }
+  };
+  driver_.perform(Crash{.server = late, .down = second + 20ms});
+  driver_.after(first, [this, damaged, crash_all] {
+    driver_.perform(Rot{damaged, {Decay::Part::kLastCommit}, false, 50ms});
+    crash_all(40ms);
+  });
+  driver_.after(second, [this, crash_all] { crash_all(2 * mix_.torn_commit_grace); });
+}
+
+// The operator removes a flag that was refused. Elsewhere it may stay, also for a later join.
+void FaultInjector::force() {
+  const Server server{draw(driver_.size())};
+  const auto set_flag = [this, server](bool forces) {
+    Configure options = driver_.node(server.number).options;
+    options.server = server;
+    options.forces = forces;
+    driver_.perform(options);
+  };
+  set_flag(true);
+  const Duration lasts = 6 * mix_.raft.election_timeout;
+  if (draw(8) == 0)
+    driver_.perform(Cut{Servers::of(server.number), Servers::of(Servers::kOthers), false, lasts});
+  if (draw(4) == 0)
+    driver_.perform(
+        Rot{server, {Decay::Part::kRecord, Decay::Harm::kFlipped, draw(8)}, false, 30ms});
+  driver_.perform(Crash{.server = server, .down = 30ms});
+  if (draw(2) == 0 && driver_.node(server.number).disk) {
+    for (const Node& node : driver_.world().nodes())
+      driver_.perform(Crash{.server = {node.number}, .down = draw(2) == 0 ? lasts : 10ms});
+  }
+  driver_.after(lasts, [this, server, set_flag] {
+    const Node& node = driver_.node(server.number);
+    if (node.up() || !node.disk) return;
+    set_flag(false);
+    driver_.perform(Restart{server});
   });
 }
 

@@ -34,6 +34,8 @@ class FaultInjector {
   void rot();
   void tear_commits();
   void tear_commit(Server server);
+  void lose_power_twice();
+  void force();
   void vanish();
   void configure(std::size_t node);
   void vary_options();

@@ -397,7 +397,33 @@ Mix draw_steady(Choices& choices) {
   return mix;
 }
 
+// A run with few requests that begins with a takeover from etcd, or has forced starts, or both.
+Mix draw_starts(Choices& choices) {
+  Mix mix = draw_cluster(choices);
+  mix.nodes = one_of({3, 3, 3, 5, 4, 2, 1}, choices);
+  mix.clients = 2;
+  mix.think_most = 200ms;
+  mix.raft.election_timeout = 150ms;
+  mix.raft.heartbeat_interval = 35ms;
+  mix.taken_over = coin(choices);
+  if (mix.taken_over) mix.restored_keys = mix.keys;
+  if (!mix.taken_over) mix.first_level = 5;
+  if (!mix.taken_over || coin(choices)) {
+    mix.faults.forced_starts = {.every = one_of({3s, 8s}, choices), .longest = {}};
+    add_changes(mix, choices);
+  }
+  if (coin(choices)) add_snapshots(mix, choices);
+  if (coin(choices)) add_network_faults(mix, choices);
+  if (coin(choices)) add_node_faults(mix, choices);
+  if (coin(choices) && coin(choices)) add_rot(mix, choices);
+  mix.faults.late_repeats = {};
+  mix.faults.crowd = 0;
+  mix.old_versions_until = {};
+  return with_sound_clocks(mix);
+}
+
 Mix draw_everything(Choices& choices) {
+  if (choices.below(8, Stream::kStarts, 1) == 0) return draw_starts(choices);
   if (choices.below(8, Stream::kConditions, 1) == 0) return draw_steady(choices);
   if (choices.below(12, Stream::kMix, 2) == 0) return draw_greedy(choices);
   if (choices.below(6, Stream::kMix, 1) == 0) return draw_etcd(choices);
@@ -442,6 +468,7 @@ Mix draw_compression(Choices& choices) {
   if (coin(choices) || coin(choices)) add_node_faults(mix, choices);
   if (coin(choices) && coin(choices)) add_disk_faults(mix, choices);
   mix.faults.late_repeats = {};
+  if (choices.below(4, Stream::kRepair) == 0) add_rot(mix, choices);
   add_compression(mix, choices);
   return with_sound_clocks(mix);
 }
@@ -455,6 +482,8 @@ Mix draw_repair(Choices& choices) {
   if (coin(choices)) add_node_faults(mix, choices);
   if (coin(choices)) add_disk_faults(mix, choices);
   add_rot(mix, choices);
+  if (mix.etcd_level_from && choices.below(3, Stream::kCompression) == 0)
+    add_compression(mix, choices);
   return with_sound_clocks(mix);
 }
 
@@ -560,6 +589,7 @@ constexpr std::array kProfiles = {
     Profile{"brief", "short runs with little data, and faults aimed at elections and snapshots",
             draw_brief},
     Profile{"restored", "a cluster that is restored from a backup, and then grows", draw_restored},
+    Profile{"starts", "takeovers from etcd, and starts with --force-new-cluster", draw_starts},
     Profile{"leases", "lease reads while leaders are deposed, with the maximum clock drift",
             draw_leases},
     Profile{"access", "users, credentials and rights are revoked while clients use them",

@@ -41,6 +41,8 @@ struct Faults {
   Episodes damages;
   Episodes rots;          // of one server's disk, or of a record on each
   Episodes torn_commits;  // on one server, or on some when all crash together
+  // A server starts with --force-new-cluster, while some others are down or cut off.
+  Episodes forced_starts;
   Episodes copies;
   Episodes clones;
   // An operator changes the members, or moves leadership.

@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "core/raft/inspect/peer_checks.h"
 #include "core/raft/snapshot.h"
 #include "core/raft/types/configuration.h"
 #include "sim/actors/operator.h"
@@ -21,6 +22,15 @@ void check_live(bool holds, const char* invariant, const std::string& detail) {
   if (!holds) violated(ExitCode::kLiveness, invariant, detail);
 }
 
+// Returns whether the helper takes the node for a member, now and after a restart. Without a
+// leader, that does not change.
+bool would_help(const Node& helper, const Node& node, const Setup& setup) {
+  const raft::Peer& peer = node.disk->image().stable.self;
+  const raft::SharedConfiguration& stored = helper.disk->image().stable.notes.members;
+  return setup.spares == 0 || (stored && stored->has(peer) &&
+                               (!helper.up() || helper.replica->raft().configuration().has(peer)));
+}
+
 class RecoveryCheck {
  public:
   RecoveryCheck(Driver& driver, const Load& load)
@@ -36,6 +46,7 @@ class RecoveryCheck {
   bool decides() const;
   bool can_vote_soon(const Node& node) const;
   bool can_end_doubt(const Node& node) const;
+  bool may_be_refused(const Node& node) const;
   void check_repaired() const;
   // Returns the nodes of the core that the leader lists as members.
   Servers core_members() const;
@@ -260,10 +271,26 @@ bool RecoveryCheck::can_end_doubt(const Node& node) const {
   const DiskImage& image = node.disk->image();
   const raft::Index needed = std::min(image.last_record(), driver_.checker().commit_index());
   if (needed <= *node.disk->doubted_end()) return true;
-  return setup_.spares == 0 && std::ranges::any_of(driver_.world().nodes(), [&](const Node& other) {
-           return core_.has(other.number) && !other.needs_repair() &&
-                  other.disk->image().holds({needed, *image.term_at(needed)});
-         });
+  return std::ranges::any_of(driver_.world().nodes(), [&](const Node& other) {
+    return core_.has(other.number) && !other.needs_repair() && would_help(other, node, setup_) &&
+           other.disk->image().holds({needed, *image.term_at(needed)});
+  });
+}
+
+// Returns whether a member may know that the node had acknowledged a commit that it has dropped.
+// The node must give up its log then.
+bool RecoveryCheck::may_be_refused(const Node& node) const {
+  if (node.disk->dropped() == raft::Index()) return false;
+  return std::ranges::any_of(driver_.world().nodes(), [&](const Node& other) {
+    if (!other.disk || other.number == node.number) return false;
+    const auto knows_more = [&](const raft::MemberRecord& record) {
+      return record.peer == node.start->peer &&
+             (record.boot < node.start->boot || node.disk->image().last() < record.index) &&
+             record.index > node.start->last_index;
+    };
+    return std::ranges::any_of(other.disk->image().member_records, knows_more) ||
+           (other.up() && raft::refuse_start(other.replica->raft(), *node.start));
+  });
 }
 
 // Returns whether the node needs no leader to take part in an election. That holds with a damaged
@@ -275,6 +302,7 @@ bool RecoveryCheck::can_vote_soon(const Node& node) const {
            (!damage ||
             (damage->part == raft::DiskDamage::Part::kRecord && !each.disk->loses_end()));
   };
+  if (may_be_refused(node)) return false;
   if (!node.needs_repair()) return true;
   if (node.disk->image().stable.hard_state.log_end_unknown) return false;
   const raft::Index hole = node.disk->hole();
@@ -282,14 +310,14 @@ bool RecoveryCheck::can_vote_soon(const Node& node) const {
   if (doubted_end && !can_end_doubt(node)) return false;
   if (doubted_end && hole == raft::Index()) return true;
   if (!doubted_end && node.disk->damage()->part == raft::DiskDamage::Part::kSmallFiles) return true;
-  if ((doubted_end ? hole == *doubted_end : !at_most_a_hole(node)) || setup_.spares > 0)
-    return false;
+  if (doubted_end ? hole == *doubted_end : !at_most_a_hole(node)) return false;
   const DiskImage& image = node.disk->image();
   const bool knows_term = hole.previous() > image.discarded && !image.covers(hole.previous()) &&
                           image.term_at(hole.previous()) == image.stable.hard_state.term;
   const raft::Index proof = knows_term ? hole : hole.next();
   return std::ranges::any_of(driver_.world().nodes(), [&](const Node& other) {
-    if (!core_.has(other.number) || !at_most_a_hole(other)) return false;
+    if (!core_.has(other.number) || !at_most_a_hole(other) || !would_help(other, node, setup_))
+      return false;
     const std::vector<raft::Entry> read = other.disk->read_entries(hole, proof);
     return hole > other.disk->image().snapshot.index && !read.empty() &&
            read.back().index == proof && read.back().term == image.term_at(proof);
@@ -301,6 +329,12 @@ bool RecoveryCheck::can_vote_soon(const Node& node) const {
 // fails.
 bool RecoveryCheck::decides() const {
   const std::vector<Node>& nodes = driver_.world().nodes();
+  // After a takeover, only a voter that has the source's snapshot campaigns.
+  const auto has_data = [&](const Node& node) {
+    return core_.has(node.number) && !node.needs_repair() &&
+           node.disk->image().last() > raft::Index();
+  };
+  if (setup_.taken_over && std::ranges::none_of(nodes, has_data)) return false;
   return std::ranges::all_of(
       driver_.checker().configurations(), [&](const raft::Configuration* configuration) {
         const auto node_of = [&](const raft::ServerId& id) {
@@ -333,7 +367,9 @@ bool RecoveryCheck::choose_core() {
     if (considered.has(node)) continue;
     considered.add(node);
     const Node& chosen = driver_.node(node);
-    if (chosen.disk && (!chosen.needs_repair() || can_be_repaired(chosen))) core_.add(node);
+    if (chosen.disk &&
+        ((!chosen.needs_repair() && !may_be_refused(chosen)) || can_be_repaired(chosen)))
+      core_.add(node);
     --left;
   }
   return decides();

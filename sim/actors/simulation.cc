@@ -98,7 +98,8 @@ SimulationResult simulate(const SimulationOptions& options, const Observe& obser
   Mix mix = options.profile->draw(choices);
   mix.seed = options.seed;
   mix.nodes = options.nodes.value_or(mix.nodes);
-  if (mix.nodes > 1) mix.restored_keys = 0;
+  mix.taken_over &= mix.nodes <= 7;
+  if (mix.nodes > 1 && !mix.taken_over) mix.restored_keys = 0;
   if (mix.steady)
     return run_world(mix, observe, [&](Driver& driver) { run_steadily(driver, choices); });
   bool recovers = true;

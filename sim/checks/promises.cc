@@ -63,8 +63,17 @@ constexpr auto kPromises = std::to_array<Promise>({
      "3.8"},
     {"keeps-acknowledged-entries",
      "A server gets the committed entries of a damaged last commit back, if a member that has them "
-     "answers within the grace period.",
+     "answers within the grace period of any start.",
      "3.8"},
+    {"force-is-needed",
+     "--force-new-cluster acts only if it is new, and no leader, quorum or successor answers.", ""},
+    {"force-keeps-its-log", "A forced cluster has all entries that its server had stored.", ""},
+    {"takeover-keeps-writes takeover-keeps-etcd-out",
+     "A takeover makes one cluster with all that etcd has acknowledged, and no etcd starts "
+     "afterwards.",
+     ""},
+    {"takeover-ends",
+     "A refused takeover leaves no mark, and one after a clean stop of etcd succeeds.", ""},
     {"repair-takes-help",
      "A repair fetches a snapshot that it is offered, and gives up its log only under a leader.",
      ""},

@@ -44,11 +44,13 @@ void RepairChecks::check_gives_up_last(const Node& node) const {
 // --- The last commit ----------------------------------------------------------------------------
 
 void RepairChecks::repairing(const Node& node) {
-  help_[node.number] = {};
+  Help& help = help_[node.number];
+  help = {.tail_end = doubts_.contains(node.number) ? help.tail_end : raft::LogPosition()};
   const std::optional<raft::Index> end = node.disk->doubted_end();
   if (!end) return;
   const DiskImage& image = node.disk->image();
-  Doubt& doubt = doubts_[node.number] = {node.clock.at(world_.now())};
+  Doubt& doubt = doubts_[node.number];
+  doubt = {.began = node.clock.at(world_.now()), .given = doubt.given};
   for (raft::Index index = end->next(); index <= image.last_record(); ++index)
     doubt.lost.push_back({index, *image.term_at(index)});
 }
@@ -69,6 +71,22 @@ void RepairChecks::asked_for_repair(const Node& node, const Node* asked,
   } else if (asked->up() && !asked->needs_repair() && asked->replica->serves()) {
     doubt->second.answers[asked->number] = asked->replica->raft().log().last();
   }
+  if (!doubt->second.answers.contains(asked->number) || !answer->tail || answer->snapshot) return;
+  const bool has_more =
+      !answer->entries.empty() && answer->entries.back().index < answer->tail->end.index;
+  if (has_more) return;
+  for (const raft::LogPosition lost : doubt->second.lost) {
+    const bool holds = asked->up() ? asked->replica->raft().log().contains(lost)
+                                   : lost.index <= asked->disk->doubted_end() &&
+                                         asked->disk->image().term_at(lost.index) == lost.term;
+    if (holds) doubt->second.arriving = lost.index;
+  }
+}
+
+void RepairChecks::took_repair_answer(const Node& node) {
+  const auto doubt = doubts_.find(node.number);
+  if (doubt != doubts_.end())
+    doubt->second.given = std::max(doubt->second.given, doubt->second.arriving);
 }
 
 void RepairChecks::repaired(const Node& node, const repair::Outcome& outcome) {
@@ -120,11 +138,35 @@ void RepairChecks::booted(const Node& node, const codec::StableState& stored) {
     const CommittedEntry& entry = checker_.committed_at(lost->index);
     if (entry.term != lost->term || entry.commit_term > stored.hard_state.term) return;
     check_no_holder(node, doubt, *lost);
+    check(lost->index > doubt.given, "keeps-acknowledged-entries",
+          node.id.name() + " starts without the committed entry " +
+              std::to_string(lost->index.value()) + ", although a member that had it has answered");
   }
   // A leader that was silent may still count the acknowledgement.
-  if (is_decided || grace_is_over(node, doubt)) {
-    throw Excused{node.id.name() + " has lost entry " + std::to_string(lost->index.value()) +
-                  ", and no member that has it answered in time"};
+  if (!is_decided && !grace_is_over(node, doubt)) return;
+  for (auto each = lost; each != doubt.lost.end(); ++each)
+    dropped_.push_back({*each, node.id, stored.hard_state.term, each->index <= doubt.given});
+}
+
+// Runs before the checks of Raft. The commit and the election may come in either order. After both,
+// the cluster has two histories, which no check can follow.
+void RepairChecks::follow_dropped(const Node& node) {
+  const raft::Raft& raft = node.replica->raft();
+  for (Dropped& each : dropped_) {
+    const raft::Index index = each.entry.index;
+    const bool has_it = index < raft.log().base().index || raft.log().contains(each.entry);
+    if (!has_it && raft.term() > each.term && each.elected_without.empty())
+      each.elected_without = node.id.name();
+    const bool is_committed =
+        index <= checker_.commit_index()
+            ? checker_.committed_at(index).term == each.entry.term &&
+                  checker_.committed_at(index).commit_term <= each.term
+            : has_it && raft.term() <= each.term && raft.commit_index() >= index;
+    if (!is_committed || each.elected_without.empty()) continue;
+    const std::string loss = each.by.name() + " has lost entry " + std::to_string(index.value()) +
+                             ", and " + each.elected_without + " was elected without it";
+    check(!each.was_given, "keeps-acknowledged-entries", loss + ", although a holder has answered");
+    throw Excused{loss + "; no member that has it answered in time"};
   }
 }
 
@@ -173,6 +215,7 @@ void RepairChecks::check_change(const Node& leader) const {
 void RepairChecks::stepped(const Node& node, const std::vector<Input>& inputs,
                            const Output& output) {
   if (node.is_copy) return;
+  if (node.leads()) follow_dropped(node);
   bool has_news = false;
   for (const Input& input : inputs) {
     has_news |= std::holds_alternative<PeerConnected>(input);

@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -14,8 +15,8 @@
 namespace anchor::sim {
 
 // Checks that a repair takes the help that it gets and loses no acknowledged entry, and that no
-// leader relies on the vote of a member that is being repaired. Throws Excused if entries are lost
-// that no member could give back.
+// leader relies on the vote of a member that is being repaired. Throws Excused if a leader lacks a
+// committed entry that no member gave back in time.
 class RepairChecks final : public Witness {
  public:
   RepairChecks(const World& world, const ClusterChecker& checker)
@@ -24,6 +25,7 @@ class RepairChecks final : public Witness {
   void repairing(const Node& node) override;
   void asked_for_repair(const Node& node, const Node* asked, const repair::Question& question,
                         const repair::Answer* answer) override;
+  void took_repair_answer(const Node& node) override;
   void repaired(const Node& node, const repair::Outcome& outcome) override;
   void booted(const Node& node, const codec::StableState& stored) override;
   void wiping(const Node& node) override { doubts_.erase(node.number); }
@@ -32,12 +34,25 @@ class RepairChecks final : public Witness {
   void answered(const Node& node, RequestId id, const Outcome* outcome) override;
 
  private:
-  // A start with an incomplete last commit.
+  // The starts with one incomplete last commit.
   struct Doubt {
-    Instant began;  // on the node's clock
+    Instant began{};  // the latest one, on the node's clock
     std::vector<raft::LogPosition> lost{};
     // By node: the end of its log, if it was sound when it answered the latest question.
     std::map<std::size_t, raft::LogPosition> answers{};
+    // The last of the lost entries whose holder has answered any of these starts in full, and the
+    // same for the answer that is on its way.
+    raft::Index given{};
+    raft::Index arriving{};
+  };
+
+  // An entry that a node may have acknowledged, and has started without.
+  struct Dropped {
+    raft::LogPosition entry;
+    raft::ServerId by;
+    raft::Term term;  // of the node
+    bool was_given = false;
+    std::string elected_without{};  // the first leader of a later term that lacks it
   };
 
   // What a repair has been told.
@@ -54,6 +69,7 @@ class RepairChecks final : public Witness {
   void check_gives_up_last(const Node& node) const;
   bool grace_is_over(const Node& node, const Doubt& doubt) const;
   void check_no_holder(const Node& node, const Doubt& doubt, raft::LogPosition lost) const;
+  void follow_dropped(const Node& node);
   bool has_heard_of_repair(const Node& leader, const Node& member) const;
   void check_change(const Node& leader) const;
 
@@ -61,6 +77,7 @@ class RepairChecks final : public Witness {
   const ClusterChecker& checker_;
   std::map<std::size_t, Doubt> doubts_;  // by node
   std::map<std::size_t, Help> help_;     // by node
+  std::vector<Dropped> dropped_;
   // Nodes, each with a member whose question is the last that it has heard of that member.
   std::set<std::pair<std::size_t, raft::ServerId>> asked_;
   // Removals with `force` that may still be carried out.

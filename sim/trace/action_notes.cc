@@ -20,7 +20,7 @@ class ActionNotes {
     }
     if constexpr (requires { action.down; }) {
       const Node& node = at(action.server);
-      if (action.down && node.restart_is_planned && !node.up() && !node.repair)
+      if (action.down && node.restart_is_planned && !node.has_process())
         return node.id.name() +
                " is already down for a time, and the 'for' that ends sooner counts";
     }
@@ -35,7 +35,7 @@ class ActionNotes {
   std::string halted_servers() const {
     std::string text;
     for (const Node& node : world_.nodes()) {
-      if (node.paused || (node.disk && !node.up() && !node.repair))
+      if (node.paused || (node.disk && !node.has_process()))
         text += "; " + node.id.name() + (node.paused ? " is paused" : " is down");
     }
     return text;
@@ -65,7 +65,8 @@ class ActionNotes {
              std::to_string(node.disk->image().features.level);
     const bool same = configure.election_timeout == node.options.election_timeout &&
                       configure.feature_level == node.options.feature_level &&
-                      configure.leader_priority == node.options.leader_priority;
+                      configure.leader_priority == node.options.leader_priority &&
+                      configure.forces == node.options.forces;
     return same ? node.id.name() + " already has these options" : "";
   }
 

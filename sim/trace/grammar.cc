@@ -38,6 +38,7 @@ void describe_step(Syntax& syntax, Configure& configure) {
                      [&] { syntax.convert(configure.feature_level, 1, kv::kFeatureLevel); });
   syntax.option_with("priority", configure.leader_priority != 0,
                      [&] { syntax.convert(configure.leader_priority, 0, UINT32_MAX); });
+  syntax.flag("force-new-cluster", configure.forces);
 }
 
 void describe_step(Syntax& syntax, Starve& starve) {
@@ -382,6 +383,7 @@ void visit_settings(const Visit& visit) {
   of_setup("servers", &Setup::nodes);
   of_setup("spares", &Setup::spares);
   of_setup("restored-keys", &Setup::restored_keys);
+  of_setup("taken-over", &Setup::taken_over);
   of_setup("feature-level", &Setup::first_level);
   of_raft("election-timeout", &raft::Options::election_timeout);
   of_raft("heartbeat-interval", &raft::Options::heartbeat_interval);

@@ -78,6 +78,7 @@ struct Configure {
   // An old version differs only in the level that it reports.
   std::uint64_t feature_level = kv::kFeatureLevel;
   std::uint64_t leader_priority = 0;
+  bool forces = false;  // --force-new-cluster
 };
 
 struct Pause {
@@ -232,7 +233,7 @@ struct Intercept {
 };
 
 // Ends all new faults: the background's on disks and between these servers, pending crashes, held
-// messages and copies. What is broken stays broken, even if it was to end by itself.
+// messages, copies and forced starts. What is broken stays broken, even if it was to end by itself.
 struct Calm {
   Servers servers = Servers::all();
 };

@@ -40,6 +40,7 @@ enum class Stream : std::uint8_t {
   kCompression,
   kAim,
   kConditions,
+  kStarts,
   kCount,
 };
 

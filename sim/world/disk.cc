@@ -210,6 +210,7 @@ void Disk::rot(const Decay& decay, const DiskImage& other) {
 std::optional<raft::DiskDamage> Disk::damage() const {
   using Part = raft::DiskDamage::Part;
   constexpr std::array kParts{Part::kRecord, Part::kSnapshot, Part::kSmallFiles, Part::kDatabase};
+  if (has_lost_commit_) return raft::DiskDamage{Part::kDatabase};
   if (!decay_ || (decay_->part == Decay::Part::kRecord && decayed_index_ <= compact_to_))
     return std::nullopt;
   if (decay_->is_of_commit()) return raft::DiskDamage{Part::kSmallFiles};
@@ -252,7 +253,17 @@ storage::StoredMember Disk::stored() const {
   } else {
     stored.database_damage = "the database is damaged";
   }
+  if (has_lost_commit_) {
+    stored.write_ahead_damage = repair::kAcknowledgedCommitLost;
+    stored.only_gaps = false;
+  }
   return stored;
+}
+
+Result<storage::Salvaged> Disk::salvage() {
+  storage::StoredMember found = stored();
+  ANCHOR_ASSERT(repair::add_fetched(found, snapshots_.files()).has_value());
+  return storage::salvage(std::move(found), snapshots_.files());
 }
 
 void Disk::add_records(storage::StoredMember& stored) const {
@@ -284,7 +295,7 @@ Result<storage::RecoveredMember> Disk::load(std::uint64_t tail_bytes,
   if (repair::doubts_last_commit(found))
     return failure("the last commit is incomplete", Error::Kind::kTornCommit);
   auto recovered = storage::recover(found, snapshots_.files(), {.tail_bytes = tail_bytes});
-  ANCHOR_ASSERT(recovered || (decay_ && !mends), recovered.error().message);
+  ANCHOR_ASSERT(recovered || ((decay_ || has_lost_commit_) && !mends), recovered.error().message);
   return recovered;
 }
 
@@ -301,6 +312,7 @@ void Disk::count_start(const storage::RecoveredMember& recovered,
     write({.id = {}, .compact_to = recovered.raft.base.index, .resets_log = true});
   const std::vector<raft::SnapshotFile>& files = recovered.raft.snapshots;
   image_.snapshot = files.empty() ? raft::LogPosition() : files.back().position;
+  if (image_.last() >= dropped_) dropped_ = {};
   snapshots_.found(image_.snapshot);
   image_.stable = storage::stable_state_of(recovered.raft);
   store_stable();
@@ -312,6 +324,7 @@ void Disk::count_start(const storage::RecoveredMember& recovered,
 
 void Disk::drop_last_commit() {
   const Newest& before = *before_last_commit_;
+  dropped_ = std::max(dropped_, image_.last_record());
   image_.records.resize(before.last_record - image_.base);
   image_.commit_index = before.commit_index;
   image_.commit_index_bytes = before.commit_index_bytes;
@@ -332,7 +345,8 @@ void Disk::give_up_log(const codec::StableState& state) {
   image_.stable = state;
   image_.membership = codec::encode_membership(state.cluster_id, *state.notes.members);
   image_.features = state.notes.features;
-  compact_to_ = {};
+  compact_to_ = dropped_ = {};
+  has_lost_commit_ = false;
   decay_.reset();
   store_stable();
   renew_second_copy();

@@ -16,6 +16,7 @@
 #include "core/repair/damage.h"
 #include "core/storage/hard_state_file.h"
 #include "core/storage/recovery.h"
+#include "core/storage/salvage.h"
 #include "sim/world/decay.h"
 #include "sim/world/snapshot_disk.h"
 
@@ -141,6 +142,16 @@ class Disk {
   void count_start(const storage::RecoveredMember& recovered,
                    const std::optional<repair::Mends>& mends = {});
   Result<repair::Damage> examine() { return repair::examine(stored(), snapshots_.files()); }
+  Result<storage::Salvaged> salvage();
+  // Whether the last start had --force-new-cluster.
+  bool was_forced() const { return was_forced_; }
+  void set_forced(bool forced) { was_forced_ = forced; }
+  // Returns the last entry of damaged commits that starts have gone without, until a start has a
+  // log as long; else zero.
+  raft::Index dropped() const { return dropped_; }
+  // Makes the next start give up the log, because such a commit was acknowledged.
+  void note_lost_commit() { has_lost_commit_ = true; }
+  bool has_lost_commit() const { return has_lost_commit_; }
   // Replaces the database by an empty one (repair::Shortened).
   void give_up_log(const codec::StableState& state);
 
@@ -174,6 +185,9 @@ class Disk {
   raft::Index decayed_index_;
   // Nullopt unless the last commit went to the write-ahead file.
   std::optional<Newest> before_last_commit_;
+  raft::Index dropped_;
+  bool has_lost_commit_ = false;
+  bool was_forced_ = false;
   Bytes foreign_state_;  // of a swapped database
   // Obsolete records up to this index are being removed.
   raft::Index compact_to_;

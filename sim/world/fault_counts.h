@@ -53,6 +53,11 @@ struct FaultCounts {
     kLogsMended,
     kLogsShortened,
     kCommitsDoubted,
+    kCommitsLost,  // entries that were stored, and not fetched again
+    kForcesRefused,
+    kClustersForced,
+    kTakeovers,
+    kMarksRemoved,
     kKinds,
   };
   static constexpr std::array<const char*, kKinds> kNames = {"lost",
@@ -95,7 +100,12 @@ struct FaultCounts {
                                                              "scrub_findings",
                                                              "logs_mended",
                                                              "logs_shortened",
-                                                             "commits_doubted"};
+                                                             "commits_doubted",
+                                                             "commits_lost",
+                                                             "forces_refused",
+                                                             "clusters_forced",
+                                                             "takeovers",
+                                                             "marks_removed"};
 
   void add(const FaultCounts& other) {
     for (std::size_t i = 0; i < of.size(); ++i) of[i] += other.of[i];

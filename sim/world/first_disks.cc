@@ -19,6 +19,23 @@ Disk at_feature_level(std::uint64_t level, Disk disk) {
   return disk;
 }
 
+codec::StableState founder_state(std::size_t number) {
+  return {.cluster_id = kClusterId,
+          .self = {.id = id_of(number), .incarnation = {}},
+          .boot = {},
+          .hard_state = {.term = raft::Term(1), .vote = {}}};
+}
+
+Disk disk_with_backup(const Setup& setup, std::size_t number,
+                      const raft::SharedConfiguration& members) {
+  Disk disk(founder_state(number), std::vector<raft::Entry>());
+  SnapshotSave save{Backup::kPosition, {}, Backup::restored(setup.restored_keys)};
+  save.configuration = {Backup::kPosition.index, members};
+  disk.snapshots().begin_save(std::move(save));
+  while (disk.snapshots().busy()) disk.step_snapshots();
+  return disk;
+}
+
 }  // namespace
 
 std::vector<kv::Command> Backup::commands(std::size_t keys) {
@@ -58,20 +75,17 @@ Bytes first_level_command(std::uint64_t level) {
 }
 
 Disk founder_disk(const Setup& setup, std::size_t number) {
-  const codec::StableState stable{.cluster_id = kClusterId,
-                                  .self = {.id = id_of(number), .incarnation = {}},
-                                  .boot = {},
-                                  .hard_state = {.term = raft::Term(1), .vote = {}}};
   if (setup.restored_keys == 0)
-    return at_feature_level(
-        setup.first_level,
-        Disk(stable, {raft::Entry{raft::Index(1), raft::Term(1), founders_of(setup)}}));
-  Disk disk(stable, std::vector<raft::Entry>());
-  SnapshotSave save{Backup::kPosition, {}, Backup::restored(setup.restored_keys)};
-  save.configuration = {Backup::kPosition.index, founders_of(setup)};
-  disk.snapshots().begin_save(std::move(save));
-  while (disk.snapshots().busy()) disk.step_snapshots();
-  return disk;
+    return at_feature_level(setup.first_level,
+                            Disk(founder_state(number),
+                                 {raft::Entry{raft::Index(1), raft::Term(1), founders_of(setup)}}));
+  return disk_with_backup(setup, number, founders_of(setup));
+}
+
+Disk disk_after_takeover(const Setup& setup, const TakeoverPlan& plan, std::size_t number) {
+  if (plan.find(plan.source)->id != id_of(number))
+    return joiner_disk(plan.members.find(id_of(number))->peer(), members_before_snapshot(plan));
+  return disk_with_backup(setup, number, std::make_shared<const raft::Configuration>(plan.members));
 }
 
 Disk joiner_disk(const raft::Peer& peer, const raft::Configuration& members) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/discovery/takeover.h"
 #include "core/kv/store/store.h"
 #include "sim/world/disk.h"
 #include "sim/world/setup.h"
@@ -27,6 +28,8 @@ raft::SharedConfiguration founders_of(const Setup& setup);
 Bytes first_level_command(std::uint64_t level);
 // Returns a founder's disk after the bootstrap, or after the restore.
 Disk founder_disk(const Setup& setup, std::size_t number);
+// Only the source has the data.
+Disk disk_after_takeover(const Setup& setup, const TakeoverPlan& plan, std::size_t number);
 Disk joiner_disk(const raft::Peer& peer, const raft::Configuration& members);
 
 }  // namespace anchor::sim

@@ -22,10 +22,12 @@ std::string Obstacles::unless_up(Server server) const {
 
 std::string Obstacles::to_kind(const Restart& restart) const {
   const Node& node = state_.nodes[restart.server.number];
-  return node.up() || node.repair ? node.id.name() + " is running" : unless_stored(restart.server);
+  return node.has_process() ? node.id.name() + " is running" : unless_stored(restart.server);
 }
 
 std::string Obstacles::to_kind(const Configure& configure) const {
+  if (configure.forces && (state_.setup.damaged_states || state_.copy.up()))
+    return "a damaged state or a running copy needs all other servers";
   const raft::Options& usual = state_.setup.raft;
   const Duration timeout = configure.election_timeout.value_or(usual.election_timeout);
   const bool near = timeout >= usual.election_timeout / 2 && timeout <= 2 * usual.election_timeout;

@@ -38,7 +38,7 @@ class Obstacles {
   std::string to_kind(const Abandon& abandon) const;
   std::string to_kind(const Watch& watch) const;
   std::string to_kind(const Crash& crash) const {
-    return state_.nodes[crash.server.number].repair ? "" : unless_up(crash.server);
+    return state_.nodes[crash.server.number].has_process() ? "" : unless_up(crash.server);
   }
   std::string to_kind(const Pause& pause) const { return unless_up(pause.server); }
   std::string to_kind(const Connect& connect) const { return unless_up(connect.server); }

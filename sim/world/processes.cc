@@ -19,6 +19,7 @@ Processes::Processes(WorldState& state, Transport& transport, RequestDesk& desk)
       repairs_(state, std::bind_front(&Processes::boot, this)) {
   state.take_turn = [this](Node& node) { take_turn(node); };
   state.start = [this](Node& node) { start(node); };
+  state.refused_as_outdated = std::bind_front(&Processes::take_refusal, this);
   state.reached = [this](Node& node, CrashMoment moment) {
     if (!is_doomed(node, moment)) return;
     state_.count(FaultCounts::kCrashesBetweenWrites);
@@ -29,20 +30,50 @@ Processes::Processes(WorldState& state, Transport& transport, RequestDesk& desk)
 // --- Starting and ending ------------------------------------------------------------------------
 
 void Processes::start(Node& node) {
-  if (!node.up() && !node.repair && node.disk) boot(node, std::nullopt);
+  if (node.has_process() || !node.disk) return;
+  node.started_with_force = node.options.forces && !node.is_copy;
+  boot(node, std::nullopt);
 }
 
 void Processes::boot(Node& node, const std::optional<repair::Mends>& mends) {
-  Result<storage::RecoveredMember> loaded = node.disk->load(state_.setup.raft.tail_bytes, mends);
-  start::Contents contents{.has_database = true, .has_hard_state = true};
-  if (loaded) contents.member = start::summary_of(loaded->raft);
-  if (!loaded) contents.member = repairs_.examine(node, loaded.error());
-  const start::Plan plan =
-      start::plan_start(contents, {.self = {node.id, node.address, {}}, .id_given = true});
+  start::Options options{.self = {node.id, node.address, {}},
+                         .id_given = true,
+                         .dir = node.id.name(),
+                         .force_new_cluster = node.started_with_force};
+  for (const Node& other : state_.nodes) options.peers.push_back(other.address);
+  start::Contents contents{
+      .has_database = true, .has_hard_state = true, .was_forced = node.disk->was_forced()};
+  Result<storage::RecoveredMember> loaded = failure("not loaded");
+  Result<storage::Salvaged> salvaged = failure("not loaded");
+  start::Plan plan = start::plan_start(contents, options);
+  while (const auto* needed = std::get_if<start::Load>(&plan.next)) {
+    if (*needed == start::Load::kSalvaged) {
+      salvaged = node.disk->salvage();
+      if (salvaged) contents.salvaged = start::summary_of(*salvaged);
+      if (!salvaged) contents.salvaged = salvaged.error();
+    } else {
+      loaded = node.disk->load(state_.setup.raft.tail_bytes, mends);
+      if (loaded) contents.member = start::summary_of(loaded->raft);
+      if (!loaded) contents.member = repairs_.examine(node, loaded.error());
+    }
+    plan = start::plan_start(contents, options);
+  }
+  for (const start::Step step : plan.steps) {
+    if (step == start::Step::kNoteForce) node.disk->set_forced(true);
+    if (step == start::Step::kForgetForce) node.disk->set_forced(false);
+  }
+  if (std::holds_alternative<start::Force>(plan.next))
+    return forced_starts_.begin(node, *std::move(salvaged), options);
   if (std::holds_alternative<start::AskForRepair>(plan.next)) return repairs_.step(node);
-  if (!std::holds_alternative<start::Resume>(plan.next)) return repairs_.finish(node);
+  if (node.repair) return repairs_.finish(node);
+  if (const auto* refusal = std::get_if<start::Refuse>(&plan.next)) {
+    check(!loaded, "recovers-what-was-stored", refusal->why.message);
+    state_.count(FaultCounts::kForcesRefused);
+    return state_.note(node, "refuses to start: " + refusal->why.message);
+  }
   const codec::StableState stored = node.disk->image().stable;
   node.disk->count_start(*loaded, mends);
+  if (mends && node.disk->dropped() > raft::Index()) state_.count(FaultCounts::kCommitsLost);
   run_replica(node, *std::move(loaded), stored);
 }
 
@@ -86,6 +117,18 @@ void Processes::run_replica(Node& node, storage::RecoveredMember recovered,
     desk_.submit(node, {.body = Read{"k0", Consistency::kStale}});
 }
 
+// A member knows that the node has dropped a commit that it had acknowledged. A supervisor starts
+// the process again.
+void Processes::take_refusal(Node& node, const raft::Peer& refusing) {
+  state_.in_process(node, state_.setup.background.delay_most, [this, &node, refusing] {
+    if (!node.replica->raft().must_stop(refusing)) return state_.give(node, RefusedAsOutdated{});
+    state_.note(node, "learns that it had acknowledged the commit that it has dropped");
+    stop(node);
+    node.disk->note_lost_commit();
+    start(node);
+  });
+}
+
 void Processes::damage(Node& node, kv::Store& store) {
   node.damaged = node.damaged && damaged_snapshots_.contains(node.disk->snapshots().digest());
   const auto damage = std::exchange(node.starts_damaged, std::nullopt);
@@ -115,10 +158,11 @@ void Processes::meet_doom(Node& node) {
 }
 
 void Processes::stop(Node& node, const Crash& how) {
-  if (!node.up() && !node.repair) return;
+  if (!node.has_process()) return;
   state_.note(node, how.power_lost ? "loses power" : "crashes");
   const bool was_up = node.up();
   node.repair.reset();
+  node.forcing.reset();
   node.disk->crash(how.surviving, how.power_lost, [&](std::uint64_t bound) {
     return state_.choices.below(bound, Stream::kDiskAtCrash, node.number);
   });

@@ -5,6 +5,7 @@
 
 #include "sim/world/address_upkeep.h"
 #include "sim/world/disk_work.h"
+#include "sim/world/forced_starts.h"
 #include "sim/world/repairs.h"
 #include "sim/world/request_desk.h"
 #include "sim/world/transport.h"
@@ -38,6 +39,7 @@ class Processes {
   // `stored` is what the disk held before the start.
   void run_replica(Node& node, storage::RecoveredMember recovered,
                    const codec::StableState& stored);
+  void take_refusal(Node& node, const raft::Peer& refusing);
   void take_turn(Node& node);
   void check_busy(Node& node, bool idle);
   void follow_events(Node& node, const Output& output);
@@ -55,6 +57,7 @@ class Processes {
   DiskWork disks_;
   AddressUpkeep addresses_;
   Repairs repairs_;
+  ForcedStarts forced_starts_{state_};
   // The digests of the damaged states that were saved as snapshots.
   std::set<std::uint64_t> damaged_snapshots_;
   std::uint64_t starts_ = 0;

@@ -68,6 +68,7 @@ void Repairs::ask(Node& node, const repair::Repair::Call& call) {
   state_.in_process(node, delay(node), [this, &node, reply] {
     state_.timeline.note(reply ? reply->entries.size() + reply->chunk.size() : UINT64_MAX);
     node.repair->answered(node.clock.at(state_.now()), reply);
+    state_.tell(&Witness::took_repair_answer, node);
     step(node);
   });
 }

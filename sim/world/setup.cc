@@ -35,7 +35,10 @@ Result<void> check_setup(const Setup& setup) {
     return failure("there must be 1 to " + std::to_string(kMostServers) +
                    " servers, with the spares");
   }
-  if (setup.restored_keys != 0 && (setup.nodes != 1 || setup.restored_keys > 1000))
+  if (setup.taken_over && (setup.restored_keys == 0 || setup.nodes > 7))
+    return failure("'taken-over' needs 'restored-keys', and at most 7 servers");
+  if (setup.restored_keys != 0 &&
+      ((setup.nodes != 1 && !setup.taken_over) || setup.restored_keys > 1000))
     return failure("a restored cluster begins with one server and at most 1,000 keys");
   if (setup.first_level == 0 || setup.first_level > kv::kFeatureLevel)
     return failure("the feature level must be from 1 to " + std::to_string(kv::kFeatureLevel));

@@ -64,6 +64,8 @@ struct Setup {
   std::size_t spares = 0;
   // If not zero, the first server starts from a backup with this many keys.
   std::size_t restored_keys = 0;
+  // The founders take those keys over from etcd instead, and may be several.
+  bool taken_over = false;
   // The feature level with which the founders bootstrap the cluster.
   std::uint64_t first_level = 1;
 

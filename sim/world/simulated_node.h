@@ -13,6 +13,7 @@
 #include "core/repair/repair.h"
 #include "core/replica/reads/watches.h"
 #include "core/replica/replica.h"
+#include "core/start/forced_start.h"
 #include "sim/world/action.h"
 #include "sim/world/clock.h"
 #include "sim/world/disk.h"
@@ -33,6 +34,13 @@ inline std::string http_address_of(const raft::ServerId& id) {
   return id.name() + ":10001";
 }
 
+// A process that decides whether --force-new-cluster acts.
+struct Forcing {
+  start::ForcedStart decision;
+  storage::Salvaged data;
+  std::map<std::string, Standing> heard{};  // in this round, by address
+};
+
 // A node: the production replica with a simulated disk, clock and network.
 struct Node {
   Node(std::size_t its_number, DriftingClock its_clock)
@@ -46,6 +54,7 @@ struct Node {
   static constexpr std::size_t kChangesLookedAt = 5;
 
   bool up() const { return replica.has_value(); }
+  bool has_process() const { return up() || repair || forcing; }
   bool leads() const { return up() && replica->raft().is_leader(); }
   // Returns the first instant from `time` on at which the process gets the processor.
   Instant next_chance(Instant time) const {
@@ -56,6 +65,10 @@ struct Node {
   // Returns whether the disk has damage, or lacks a log that it has given up.
   bool needs_repair() const {
     return disk && (disk->damage() || disk->image().stable.hard_state.log_end_unknown);
+  }
+  void end_forcing() {
+    forcing.reset();
+    ++process_number;
   }
 
   std::size_t number;
@@ -69,6 +82,11 @@ struct Node {
   DriftingClock clock;
   Configure options{};
 
+  // Whether the last process had --force-new-cluster.
+  bool started_with_force = false;
+  std::optional<Forcing> forcing{};
+  // The cluster that the flag has made of this node's disk. It runs until the node joins again.
+  std::optional<raft::ClusterId> successor{};
   // While the process repairs its disk, and has no replica yet.
   std::optional<repair::Repair> repair{};
   // Nullopt while the process is down.

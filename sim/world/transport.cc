@@ -183,6 +183,10 @@ bool Transport::welcomes(Node& node, Node& sender, const raft::ServerStart& star
                                      .body = raft::NotMember{*removed_at}}});
   }
   if (!runs || refusal->kind != raft::HelloRefusal::Kind::kOutdated) return false;
+  if (!node.is_copy && sender.disk->dropped() > start.last_index) {
+    if (!sender.paused) state_.refused_as_outdated(sender, node.start->peer);
+    return false;
+  }
   // A copy may refuse the other members too, which has no effect on them.
   if (!sender.is_copy) {
     check(node.is_copy, "refuses-no-newest-directory", node.id.name() + ": " + refusal->reason);

@@ -49,12 +49,16 @@ class Witness {
   virtual void stopped(const Node& /*node*/) {}
   // Called while the node still has its disk.
   virtual void wiping(const Node& /*node*/) {}
+  // Called before --force-new-cluster acts.
+  virtual void forced(const Node& /*node*/) {}
   virtual void repairing(const Node& /*node*/) {}
   // Called for each question of a repair. `asked` is null if no node has the address, and `answer`
   // if there is none.
   virtual void asked_for_repair(const Node& /*node*/, const Node* /*asked*/,
                                 const repair::Question& /*question*/,
                                 const repair::Answer* /*answer*/) {}
+  // Called when the answer to that question, or its failure, has arrived.
+  virtual void took_repair_answer(const Node& /*node*/) {}
   // Called before the disk is changed as the outcome says.
   virtual void repaired(const Node& /*node*/, const repair::Outcome& /*outcome*/) {}
   virtual void stepping(const Node& /*node*/, const std::vector<Input>& /*inputs*/) {}

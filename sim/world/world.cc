@@ -6,13 +6,16 @@
 #include "core/base/text.h"
 #include "sim/world/first_disks.h"
 #include "sim/world/obstacles.h"
+#include "sim/world/takeover_run.h"
 
 namespace anchor::sim {
 
 void World::start() {
-  if (setup().restored_keys != 0) state_.count(FaultCounts::kRestores);
+  const auto plan = setup().taken_over ? std::optional(run_takeover(state_)) : std::nullopt;
+  if (setup().restored_keys != 0 && !plan) state_.count(FaultCounts::kRestores);
   for (std::size_t number = 0; number < setup().nodes; ++number)
-    state_.nodes[number].disk.emplace(founder_disk(setup(), number));
+    state_.nodes[number].disk.emplace(plan ? disk_after_takeover(setup(), *plan, number)
+                                           : founder_disk(setup(), number));
   for (Node& node : state_.nodes) processes_.start(node);
 }
 
@@ -199,6 +202,8 @@ void World::carry_out(const Calm& calm) {
   transport_.calm(calm.servers);
   desk_.forget_joiners();
   for (Node& node : state_.nodes) {
+    if (node.forcing) node.end_forcing();
+    node.options.forces = false;
     node.doom.reset();
     node.restart_is_planned = false;
     speed_up_disk(node);

@@ -82,6 +82,7 @@ struct WorldState {
   std::function<void(Node&)> take_turn;
   std::function<void(Node&, CrashMoment)> reached;
   std::function<void(Node&)> start;
+  std::function<void(Node&, const raft::Peer&)> refused_as_outdated;
   std::function<void()> end_copy;
 };
 
