@@ -270,10 +270,19 @@ Instant quorum_heard(const State& state, const Leader& leader) {
 Instant quorum_lost(const State& state, const Leader& leader) {
   // The follower's answers may also wait behind the requests that it forwards.
   constexpr Duration kStuck = 10s;
+  // While a voter is down, one lost packet may silence the quorum until TCP has sent it again.
+  constexpr Duration kResending = 200ms;
+  const auto is_down = [&](const auto& follower) {
+    return !follower.second.heard_within(kLongestTimeout, state.now) &&
+           state.configuration().is_voter(follower.first);
+  };
+  const bool is_patient =
+      state.options.ping_interval != Duration() && std::ranges::any_of(leader.followers, is_down);
   return quorum_value(state.configuration(), [&](const ServerId& id) {
     if (id == state.self.id) return Instant::max();
     const Progress& progress = leader.followers.at(id);
-    const Duration wait = progress.timeout + (progress.boot == Boot() ? leader.grace : Duration());
+    const Duration wait = progress.timeout + (progress.boot == Boot() ? leader.grace : Duration()) +
+                          (is_patient ? kResending : Duration());
     if (progress.data_heard == progress.last_heard) return progress.last_heard + wait;
     return std::min(progress.last_heard + wait,
                     progress.data_heard + wait + kStuck + wait_for_data(state, progress));
