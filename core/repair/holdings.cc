@@ -61,6 +61,12 @@ std::vector<raft::Entry> entries_within(const Holdings& holdings, raft::Index be
 // Returns TailReport::end.
 raft::LogPosition end_of_tail(const Holdings& holdings, const Tail& tail) {
   const raft::Index index = tail.after.index;
+  // A damaged server's log may end before its snapshot.
+  if (holdings.snapshot && !holdings.runs.empty() && holdings.snapshot->position.index > index) {
+    const raft::LogPosition last{holdings.runs.back().last, holdings.runs.back().term};
+    if (!raft::at_least_as_up_to_date(last, holdings.snapshot->position))
+      return holdings.snapshot->position;
+  }
   raft::LogPosition end = holdings.base;
   if (end.index == index && end != tail.after) return {};
   // Where the entry is damaged or gone, only a snapshot can continue from it.

@@ -31,11 +31,14 @@ void offer_fetched(Damage& damage, const std::vector<raft::Entry>& entries) {
   }
   const raft::LogPosition before = *damage.doubted_end;
   if (entries.empty() || entries.front().index != before.index.next()) return;
-  if (runs.empty() && before.index == damage.snapshot_index) holdings.base = before;
-  // The entries may continue a snapshot, and the stored records be a dead end.
   const raft::LogPosition end =
       runs.empty() ? holdings.base : raft::LogPosition{runs.back().last, runs.back().term};
-  if (end != before) return;
+  if (end != before) {
+    if (before.index != damage.snapshot_index) return;
+    // The entries continue a snapshot, which replaces the stored records.
+    runs.clear();
+    holdings.base = before;
+  }
   holdings.in_memory = entries;
   for (const raft::Entry& entry : entries) {
     if (runs.empty() || runs.back().term != entry.term)
@@ -196,8 +199,13 @@ void Repair::take_chunk(const Result<Answer>& answer) {
   if (!*done) return;
   const raft::LogPosition position = round_.offer->file.position;
   damage_.snapshot_index = position.index;
+  if (damage_.state.hard_state.distrusted <= position.index)
+    damage_.holdings.snapshot = round_.offer->file;
   reach(position);
-  if (doubt_) doubt_->continue_from(position);
+  if (doubt_) {
+    doubt_->continue_from(position);
+    offer_fetched(damage_, doubt_->entries());
+  }
   drop_covered_holes();
 }
 
