@@ -165,7 +165,8 @@ endfunction()
 # The core's storage is tested on the simulator's disk. rapidcheck's templates are as many as all
 # others, and only the property tests need them.
 anchor_tests(core FOLDERS core/base core/raft core/kv core/replica core/discovery core/codec
-  core/storage core/repair SOURCES core/raft/raft_generators.cc core/replica/generators.cc
+  core/storage core/repair core/start
+  SOURCES core/raft/raft_generators.cc core/replica/generators.cc
   APART "rc::|RC_" LIBRARIES anchor_sim_lib)
 anchor_tests(sim FOLDERS sim LIBRARIES anchor_sim_tools anchor_sim_lib)
 target_link_libraries(tests_core PRIVATE anchor_allocator)

@@ -86,6 +86,7 @@ std::uint64_t applied_index_of(const EtcdLog& log, const EtcdTables& tables,
 
 // Takes all entries up to `known` for writes of any kind.
 EtcdLogEnd end_of_log(const EtcdLog& log, std::uint64_t known) {
+  // The holdings must fit into a small message.
   constexpr std::size_t kMostRevocations = 4096;
   EtcdLogEnd end{log.commit_index(), std::max(log.last_index(), known), known};
   for (const EtcdEntry& entry : log.entries()) {

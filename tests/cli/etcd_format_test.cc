@@ -147,6 +147,14 @@ TEST_F(EtcdFormat, LastRecordHasRevisionOfTheLastDelete) {
   EXPECT_TRUE(last.ends_with('t'));
 }
 
+TEST_F(EtcdFormat, LastRecordHasRevisionWithoutHistory) {
+  store_.apply(kv::by(kv::kAdmin, kv::Put{"anchor-revision", {}, kv::Always{}}));
+  store_.skip_ahead(1000);
+  const std::string file = snapshot_of(store_);
+  EXPECT_EQ(io::big_endian_number(records_in(file, "key").back().key), store_.revision().value());
+  EXPECT_EQ(imported(file).value().tree().size(), 4U);
+}
+
 TEST_F(EtcdFormat, TokensDoNotReturnAfterEtcdHasUsedTheFile) {
   const kv::Store back = imported(used_by_etcd(snapshot_of(store_))).value();
   EXPECT_TRUE(back.access().enabled());

@@ -1,7 +1,9 @@
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <string>
 
+#include "tests/cli/run_cli.h"
 #include "tests/cluster/harness/lost_commit.h"
 
 namespace anchor::cluster::last_commit_test {
@@ -47,6 +49,57 @@ TEST(LastCommit, DoubtOutlastsRestarts) {
   lost.holder.start();
   ASSERT_TRUE(cluster.wait_until_ready());
   EXPECT_EQ(lost.lagging.get("/kv/last").value().body, "<acknowledged>");
+}
+
+TEST(LastCommit, FetchedWriteSurvivesSecondCrash) {
+  Cluster cluster;
+  ASSERT_TRUE(cluster.start());
+  const LostCommit lost(cluster, "<acknowledged>");
+  const std::string directory = lost.damaged.data_directory();
+  const std::string log = contents_of_file(directory + "/raft.wal");
+  lost.holder.start();
+  lost.damaged.start();
+  ASSERT_TRUE(
+      eventually([&] { return std::filesystem::exists(directory + "/snapshots/fetched"); }));
+  lost.holder.kill();
+  lost.damaged.kill();
+  EXPECT_TRUE(contents_of_file(directory + "/raft.wal") == log);
+  EXPECT_TRUE(cli::run_cli({"log", directory}).out.contains("last"));
+  lost.damaged.start({"--torn-commit-grace", "1s"});
+  lost.lagging.start();
+  ASSERT_TRUE(cluster.wait_until_ready()) << lost.damaged.output();
+  EXPECT_EQ(lost.lagging.get("/kv/last").value().body, "<acknowledged>");
+  EXPECT_FALSE(std::filesystem::exists(directory + "/snapshots/fetched"));
+}
+
+TEST(LastCommit, ServerTakesLeadersLogIfDroppedCommitWasAcknowledged) {
+  Cluster cluster;
+  ASSERT_TRUE(cluster.start());
+  Node& damaged = *cluster.others(cluster.leader())[0];
+  ASSERT_EQ(damaged.put("/kv/last", "<acknowledged>").value().status, 200);
+  // The members record each other's progress meanwhile.
+  test_clock::pass(5s);
+  for (const auto& node : cluster.nodes()) node->kill();
+  damage_last_commit(damaged, "<acknowledged>");
+  const std::size_t earlier = damaged.output().size();
+  damaged.start({"--torn-commit-grace", "1s"});
+  ASSERT_TRUE(damaged.logs("member of a cluster", earlier)) << damaged.output();
+  for (Node* other : cluster.others(damaged)) other->start();
+  EXPECT_EQ(damaged.wait(), Ended{.exit_code = 10}) << damaged.output();
+  damaged.start();
+  ASSERT_TRUE(cluster.wait_until_ready()) << damaged.output();
+  EXPECT_EQ(damaged.get("/kv/last").value().body, "<acknowledged>");
+}
+
+TEST(LastCommit, SingleServerSaysThatItDropsTheCommit) {
+  Cluster cluster(1);
+  ASSERT_TRUE(cluster.start());
+  ASSERT_EQ(cluster[0].put("/kv/last", "<acknowledged>").value().status, 200);
+  cluster[0].kill();
+  damage_last_commit(cluster[0], "<acknowledged>");
+  EXPECT_TRUE(cli::run_cli({"recover", cluster[0].data_directory()}).out.contains("is incomplete"));
+  ASSERT_TRUE(cluster.start());
+  EXPECT_TRUE(cluster[0].logs("commit_unconfirmed"));
 }
 
 TEST(LastCommit, ServerThatStaysDownNeedsNoOperator) {

@@ -79,6 +79,47 @@ TEST_F(VanishedFiles, AcknowledgedWriteSurvivesEachDeletionAndMove) {
   }
 }
 
+TEST_F(VanishedFiles, MovedDirectoryIsRefusedButCanBeRead) {
+  Node moved("n1", cluster_.path_of("moved"));
+  change_files([&] { fs::rename(directory_, moved.data_directory()); });
+  ASSERT_TRUE(eventually([&] { return node_.put("/kv/new", "second").value().status == 200; }));
+  node_.kill();
+  moved.start();
+  EXPECT_EQ(moved.wait(), Ended{.exit_code = 11});
+  EXPECT_TRUE(moved.output().contains("went on in " + directory_)) << moved.output();
+  const cli::CliResult recovered = cli::run_cli({"recover", moved.data_directory()});
+  EXPECT_EQ(recovered.code, cli::ExitCode::kOk) << recovered.error;
+  fs::remove(moved.data_directory() + "/outdated");
+  moved.start();
+  ASSERT_TRUE(eventually([&] { return moved.is_ready(); })) << moved.output();
+  EXPECT_TRUE(moved.get("/kv/old").value().body == old_value_);
+}
+
+TEST_F(VanishedFiles, FilesThatMoveTogetherAreMarked) {
+  const fs::path other = cluster_.path_of("other");
+  fs::create_directory(other);
+  change_files([&] {
+    for (const char* name : {"LOCK", "raft.db", "raft.wal", "hardstate", "snapshots"})
+      fs::rename(fs::path(directory_) / name, other / name);
+  });
+  expect_write_to_survive("second");
+  EXPECT_EQ(contents_of_file(other / "outdated"), directory_ + "\n");
+}
+
+TEST_F(VanishedFiles, MovedDirectoryIsNotMarkedWhileItIsTheOnlyCompleteOne) {
+  node_.process().limit_file_size(old_value_.size() - 1);
+  change_files([&] { fs::rename(directory_, directory_ + ".moved"); });
+  ASSERT_TRUE(node_.logs("File too large", read_)) << node_.output();
+  EXPECT_FALSE(fs::exists(directory_ + ".moved/outdated"));
+}
+
+TEST_F(VanishedFiles, MarkThatCannotBeWrittenOnlyWarns) {
+  fs::create_directory(directory_ + "/outdated");
+  change_files([&] { fs::rename(directory_, directory_ + ".moved"); });
+  EXPECT_TRUE(node_.logs("cannot be marked")) << node_.output();
+  expect_write_to_survive("second");
+}
+
 TEST_F(VanishedFiles, IdleServerWritesItsDirectoryAgain) {
   change_files([&] { fs::remove_all(directory_); });
   ASSERT_TRUE(node_.logs("are written again")) << node_.output();

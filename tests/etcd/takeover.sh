@@ -70,6 +70,7 @@ fill_etcd() {
   await '.*promoted.*' ctl 1 member promote "$(id_of 2)"
   await '.*updated.*' ctl 1 member update "$(id_of 2)" --peer-urls "$(peer_url 2),$(peer_url 8)"
   for n in $(seq 12); do ctl 1 put "key$((n % 5))" "$n" >/dev/null; done
+  expect OK ctl 1 put large "$(seq -s, 2000)"
   add_learner 3 1 2 8 3
   await '.*promoted.*' ctl 1 member promote "$(id_of 3)"
   add_learner 4 1 2 8 3 4
@@ -106,6 +107,17 @@ damaged_log() {
   mv saved.wal "$log"
 }
 
+data_does_not_fit() {
+  files m1 >listing
+  start anchor 1 --quota-backend-bytes 4096
+  expect_exit 1 10 'MiB of quota.*Nothing was changed.*--skip-size-check'
+  start anchor 1 --quota-backend-bytes 4096 --print-config
+  expect_exit 1 10 'MiB of quota'
+  start anchor 1 --quota-backend-bytes 4096 --print-config --skip-size-check
+  expect_exit 1 0
+  expect_unchanged m1
+}
+
 switch() {
   files m{1,2,3}/member >listing
   start_all anchor 1 2 3
@@ -118,6 +130,7 @@ switch() {
   stored 1 >backed_up
   kill_members 1 2 3 4
   for n in 1 2 3 4; do [[ -f m$n/$mark ]] || fail "m$n has no mark"; done
+  : >m2/member/snap/db
   start etcd 2
   expect_exit 2 '[1-9]'
   start etcd 2 --force-new-cluster
@@ -178,6 +191,11 @@ force() {
     start anchor "$n" --initial-cluster-state existing --force-new-cluster
     await_serving "$n"
   done
+  # The files that guard a start are written again, alone or with the whole directory.
+  rm m2/forced "m2/$mark"
+  mv m3 moved3
+  for n in 2 3; do await '' test -f "m$n/forced" -a -f "m$n/$mark" -a -f "m$n/member/snap/db"; done
+  await '' test -f moved3/outdated
   kill_members 1 2 3
   for n in 1 2 3; do start anchor "$n" --force-new-cluster; done
   await_serving 1 2 3
@@ -230,5 +248,5 @@ killed_etcd() {
 
 require etcd etcdctl jq
 new_members http 3
-run_parts fill_etcd one_member_waits damaged_log switch restore_beside_data restores force \
-  different_restores killed_etcd
+run_parts fill_etcd one_member_waits damaged_log data_does_not_fit switch restore_beside_data \
+  restores force different_restores killed_etcd

@@ -107,6 +107,14 @@ TEST_F(EtcdHoldingsTest, EveryOtherRequestIsWrite) {
   EXPECT_EQ(indexes(), "10 11 0");
 }
 
+TEST_F(EtcdHoldingsTest, ReportsRevocationsAfterLastOtherWrite) {
+  revoke(11, 5);
+  request(12, 4);
+  revoke(13, 5);
+  add_entry(14, 0, "");
+  EXPECT_EQ(holdings().value().log_end, (EtcdLogEnd{10, 14, 12, {13}}));
+}
+
 TEST_F(EtcdHoldingsTest, ReplacedEntryDoesNotCount) {
   request(11, 4);
   request(12, 4);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "server/etcd/service/auto_compaction.h"
+#include "server/options/option_table.h"
 #include "server/options/options.h"
 #include "tests/io/temporary_directory.h"
 
@@ -37,6 +38,24 @@ TEST(EtcdOptions, HaveEtcdsDefaults) {
   EXPECT_TRUE(options.election_timeout == 1s && options.heartbeat_interval == 100ms);
   EXPECT_EQ(options.founders, Words{"default"});
   EXPECT_TRUE(options.notes.empty() && !options.tls.enabled());
+}
+
+TEST(EtcdOptions, KnowEveryOptionThatMessagesMayAdvise) {
+  for (const Option& option : option_table())
+    EXPECT_FALSE(refusal({"--" + std::string(option.name) + "=1"}).contains("not a flag"))
+        << option.name;
+  EXPECT_TRUE(refusal({"--advertise", "a:1"}).contains("give --initial-advertise-peer-urls"));
+  EXPECT_TRUE(refusal({"--disk-reserve"}).contains("needs a value"));
+}
+
+TEST(EtcdOptions, TakeAnchorsOptionsInBothSpellings) {
+  EXPECT_TRUE(parse({"--accept-older-copies", "yes"}).value().accept_older_copies);
+  EXPECT_TRUE(parse({"--forget-contradiction", "--name=a"}).value().forget_contradiction);
+  EXPECT_FALSE(parse({"--skip-size-check=false"}).value().skip_size_check);
+  EXPECT_TRUE(parse({}, {{"ETCD_SKIP_SIZE_CHECK", "true"}, {"ETCD_PORT", "tcp://a"}})
+                  .value()
+                  .skip_size_check);
+  EXPECT_EQ(parse_file("name: a", {"--torn-commit-grace=5s"}).value().torn_commit_grace, 5s);
 }
 
 TEST(EtcdOptions, IncludeOptionsForRegions) {

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <string>
 #include <variant>
 
@@ -177,6 +178,30 @@ TEST_F(StartUpTest, RestoredDirectoryIsUnusedCopyUntilAnElection) {
   EXPECT_TRUE(start::summary_of(recovered).is_unused_copy);
   recovered.hard_state.term = raft::Term(2);
   EXPECT_FALSE(start::summary_of(recovered).is_unused_copy);
+}
+
+TEST_F(StartUpTest, CheckFindsRefusalOfStartAndNeitherChangesAFile) {
+  const auto times = [this] {
+    std::map<std::string, std::filesystem::file_time_type> all;
+    for (const auto& file : std::filesystem::recursive_directory_iterator(options_.dir))
+      all[file.path()] = file.last_write_time();
+    return all;
+  };
+  become_member();
+  std::ofstream(path_of("snapshots/" + storage::unfinished_snapshot_name(start::kCopyStart)))
+      .put('x');
+  for (const auto& [path, time] : times()) std::filesystem::last_write_time(path, time - 100s);
+  const auto before = times();
+  EXPECT_FALSE(check_start(options_));
+  options_.id = "n2";
+  EXPECT_EQ("11 " + check_start(options_).value().text, refusal());
+  EXPECT_TRUE(times() == before);
+  std::ofstream(path_of("raft.db")) << "rubbish";
+  options_.id = "n1";
+  EXPECT_EQ("10 " + check_start(options_).value().text, refusal());
+  // The data of a directory in use stays unknown.
+  const io::DataDirectory held = directory();
+  EXPECT_FALSE(check_start(options_));
 }
 
 TEST_F(StartUpTest, MissingMemberListIsRefused) {

@@ -115,6 +115,17 @@ TEST(Simulation, DefaultProfileHasEachKindOfFault) {
   EXPECT_GT(searched, 0u);
 }
 
+TEST(Starts, ProfileReachesEachCase) {
+  using enum FaultCounts::Kind;
+  std::set missing{kForcesRefused, kClustersForced, kTakeovers, kMarksRemoved};
+  for (std::uint64_t seed = 1; seed <= 100 && !missing.empty(); ++seed) {
+    const SimulationResult result = simulate(options_of(seed, "starts"));
+    EXPECT_FALSE(result.violation) << seed << " " << what(result);
+    std::erase_if(missing, [&](auto kind) { return result.faults.of[kind] > 0; });
+  }
+  EXPECT_TRUE(missing.empty());
+}
+
 // Three seconds of the default profile are rarely enough for this.
 TEST(Simulation, BriefProfileSendsSnapshotsAcrossChangesOfMembers) {
   std::uint64_t count = 0;

@@ -12,6 +12,20 @@
 
 namespace anchor::cluster {
 
+// Makes the commit with this value the last one, and flips a bit in it. Requires: the server was
+// killed.
+inline void damage_last_commit(const Node& damaged, const std::string& value) {
+  const std::string path = damaged.data_directory() + "/raft.wal";
+  std::string bytes = contents_of_file(path);
+  // Later commits may have the commit index. They are erased, as if the crash had come first.
+  for (const WrittenCommit& commit : commits_in(path)) {
+    if (bytes.substr(commit.offset, commit.size_bytes).contains(value)) break;
+    bytes.replace(commit.offset, commit.size_bytes, commit.size_bytes, '\0');
+  }
+  std::ofstream(path, std::ios::binary) << bytes;
+  EXPECT_TRUE(flip_in_text(path, value));
+}
+
 // Three stopped servers. Two have acknowledged a write, and one of them has it only in a damaged
 // last commit.
 struct LostCommit {
@@ -25,15 +39,7 @@ struct LostCommit {
     EXPECT_EQ(holder.put("/kv/last", value).value().status, 200);
     holder.kill();
     damaged.kill();
-    const std::string path = damaged.data_directory() + "/raft.wal";
-    std::string bytes = contents_of_file(path);
-    // Later commits may have the commit index. They are erased, as if the crash had come first.
-    for (const WrittenCommit& commit : commits_in(path)) {
-      if (bytes.substr(commit.offset, commit.size_bytes).contains(value)) break;
-      bytes.replace(commit.offset, commit.size_bytes, commit.size_bytes, '\0');
-    }
-    std::ofstream(path, std::ios::binary) << bytes;
-    EXPECT_TRUE(flip_in_text(path, value));
+    damage_last_commit(damaged, value);
   }
 
   // Starts the servers in one of six orders. The holder is the last to campaign.

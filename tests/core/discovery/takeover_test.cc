@@ -201,6 +201,27 @@ TEST(Takeover, RefusesOnAllVotersWithoutChange) {
   }
 }
 
+TEST(Takeover, IgnoresOnlyRevocationsThatCannotBeCommitted) {
+  using Change = void (*)(EtcdServers&);
+  const std::vector<Change> cases{
+      [](EtcdServers&) {},
+      [](EtcdServers& etcd) { etcd.holdings(0).log_end->last_index = 52; },
+      [](EtcdServers& etcd) { etcd.holdings(2).log_end->commit_index = 52; },
+      [](EtcdServers& etcd) { etcd.holdings(2).log_end->last_other_write = 51; },
+      [](EtcdServers& etcd) { etcd.holdings(1).last_member_change = 51; },
+      [](EtcdServers& etcd) { etcd.holdings(1).log_end.reset(); }};
+  for (std::size_t i = 0; i < cases.size(); ++i) {
+    EtcdServers etcd(3);
+    etcd.holdings(0).log_end = etcd.holdings(1).log_end = {51, 51, 50};
+    etcd.holdings(2).log_end = {51, 53, 50, {52, 53}};
+    etcd.holdings(2).last_write = 53;
+    cases[i](etcd);
+    etcd.start_all();
+    etcd.settle();
+    EXPECT_EQ(etcd.is_unchanged(), i > 0) << i;
+  }
+}
+
 TEST(Takeover, RemovedMemberIsRefusedAndOthersGoOn) {
   EtcdServers etcd(3);
   for (std::size_t n = 0; n < 2; ++n) {

@@ -119,6 +119,42 @@ TEST_F(IncompleteCommit, IsReplacedByMostUpToDateLogUpToOwnTerm) {
   EXPECT_FALSE(mended().doubt->timed_out || mended().doubt->was_acknowledged);
 }
 
+TEST_F(IncompleteCommit, BetterAnswerReplacesStoredDeadEnd) {
+  for (const Terms& log : {Terms{1, 1, 2, 2}, Terms{1, 1, 3}}) {
+    others_["n2"].log = log;
+    EXPECT_FALSE(run_until(now_ - Instant() + 1s));
+    sim::VirtualFiles durable = files_.durable_copy();
+    Damage again = damage();
+    again.fetched = load_fetched(durable, again.state).value();
+    EXPECT_EQ(Doubt(again, 1s).end(), (raft::LogPosition{Index(log.size()), Term(log.back())}));
+  }
+}
+
+TEST_F(IncompleteCommit, KnownAcknowledgementSurvivesRestart) {
+  others_["n2"] = {.log = {1, 1}, .acknowledged = 3};
+  EXPECT_FALSE(run_until(1s));
+  Damage again = damage();
+  again.fetched = load_fetched(files_, again.state).value();
+  EXPECT_TRUE(Doubt(again, 1s).lacks_acknowledged());
+}
+
+TEST_F(IncompleteCommit, StoredAnswerIsIgnoredInLaterBootOrIfDamaged) {
+  others_["n2"].log = {1, 1, 3};
+  EXPECT_FALSE(run_until(1s));
+  codec::StableState later = damage().state;
+  ++later.boot;
+  EXPECT_FALSE(load_fetched(files_, later).value());
+  files_.flip_bit(kFetchedFile, 200);
+  EXPECT_FALSE(load_fetched(files_, damage().state).value());
+}
+
+TEST_F(IncompleteCommit, AnswerThatCannotBeStoredEndsTheStart) {
+  others_["n2"].log = {1, 1, 3};
+  files_.fail_after(2);
+  ASSERT_TRUE(run_until(1s));
+  EXPECT_EQ(std::get<Refused>(*repair_.outcome()).way_out, Refused::WayOut::kRestart);
+}
+
 TEST_F(IncompleteCommit, TakesNothingFromContradictingLog) {
   others_ = {{"n2", {{1, 3, 3}}}, {"n3", {{1}}}};
   ASSERT_TRUE(run_until(1s));

@@ -1,0 +1,202 @@
+#include "core/start/start_plan.h"
+
+#include <gtest/gtest.h>
+
+#include <array>
+#include <functional>
+#include <map>
+#include <sstream>
+#include <string>
+#include <vector>
+
+namespace anchor::start::start_plan_test {
+namespace {
+
+struct Row {
+  const char* directory;
+  const char* options;
+  // The steps and what follows them. A refusal ends with a part of its message.
+  std::string plan;
+};
+
+// The server is n1. set_up() gives the meaning of each word.
+// clang-format off
+const std::vector<Row> kTable{
+    // Without data
+    {"",                                     "",                "lock create"},
+    {"",                                     "peers",           "lock token join"},
+    {"",                                     "peers expect",    "lock create"},
+    {"",                                     "only-self",       "options: only this server"},
+    {"",                                     "other-address",   "options: make them the same"},
+    {"",                                     "bad-cluster",     "options: bad cluster"},
+    {"hardstate no-member",                  "",                "lock create"},
+    {"proposal",                             "peers",           "lock create"},
+    {"proposal",                             "other-id",        "identity: its previous id"},
+    {"newer-proposal",                       "",                "storage: a newer version"},
+    {"bad-proposal",                         "",                "storage: empty the directory"},
+    {"token",                                "peers expect",    "lock join"},
+    {"token",                                "",                "options: about to join"},
+    {"token",                                "peers other-id",  "identity: directory of n1"},
+    {"bad-token",                            "peers",           "storage: empty the directory"},
+    // A member
+    {"db",                                   "",                "load-member"},
+    {"hardstate",                            "",                "load-member"},
+    {"db intact",                            "",                "lock count forget resume"},
+    {"db intact proposal",                   "bad-cluster",     "lock count forget resume"},
+    {"db intact",                            "other-id",        "identity: an id never changes"},
+    {"db intact",                            "etcd other-id",   "lock count forget resume"},
+    {"db no-members",                        "",                "storage: list of members"},
+    {"db interrupted",                       "",                "lock complete again"},
+    {"db unreadable",                        "",                "storage: cannot read"},
+    {"db damaged",                           "",                "lock begin-repair repair"},
+    {"db damaged",                           "other-id",        "identity: an id never changes"},
+    {"db mendable",                          "",                "lock mend again"},
+    {"db beyond-repair",                     "",                "storage: cannot be repaired"},
+    {"db replacement",                       "force",           "replace again"},
+    {"db intact outdated",                   "",                "identity: went on in /new"},
+    {"db salvaged outdated",                 "force",           "identity: delete dir/outdated"},
+    // --force-new-cluster
+    {"db",                                   "force",           "load-salvaged"},
+    {"db salvaged",                          "force",           "lock force"},
+    {"db intact forced",                     "force",           "lock count forget resume"},
+    {"db damaged forced",                    "force",           "lock begin-repair repair"},
+    {"db intact forced",                     "",                "lock unnote count forget resume"},
+    {"db intact salvaged alone",             "force",           "lock note count forget resume"},
+    {"hardstate damaged",                    "force",           "lock note begin-repair repair"},
+    {"",                                     "force",           "lock note create"},
+    {"db salvaged gap",                      "force",           "storage: anchorctl recover dir"},
+    {"db salvaged gap alone",                "force",           "storage: anchorctl recover dir"},
+    {"db salvaged diverged",                 "force",           "storage: has differed"},
+    {"db salvaged no-entries",               "force",           "storage: no data yet"},
+    // etcd's folder
+    {"folder",                               "",                "storage: the data of an etcd"},
+    {"folder",                               "etcd",            "load-etcd"},
+    {"folder data",                          "etcd force",      "take-over"},
+    {"folder bad-data",                      "etcd",            "storage: Start etcd again"},
+    {"folder data open-mark hardstate",      "etcd",            "take-over"},
+    {"folder data hardstate",                "etcd",            "storage: move 'member' away"},
+    {"folder data final-mark",               "etcd",            "storage: files are gone"},
+    {"folder final-mark hardstate",          "etcd",            "load-member"},
+    {"folder final-mark token",              "etcd peers",      "lock join"},
+    {"folder final-mark db",                 "etcd",            "load-member"},
+    {"folder final-mark emptied db",         "etcd",            "load-member"},
+    {"folder final-mark changed db",         "etcd",            "storage: restore it again"},
+    {"folder db",                            "etcd",            "storage: except 'member'"},
+    {"folder db",                            "",                "load-member"},
+    {"folder data no-memory",                "etcd",            "storage: 9 MiB of memory, but"},
+    {"folder data no-disk",                  "etcd",            "storage: this server has 5 MiB"},
+    {"folder data no-quota",                 "etcd",            "storage: --skip-size-check"},
+    {"folder data no-memory",                "etcd skip",       "take-over"},
+    {"folder data no-disk open-mark",        "etcd",            "take-over"},
+    {"folder data restored no-quota",        "etcd",            "take-over"},
+    {"folder data restored no-memory",       "etcd",            "storage: of memory"},
+};
+// clang-format on
+
+const raft::ServerId kId("n1");
+const Error kDamage{"damaged", Error::Kind::kDamaged};
+constexpr Fit kTooSmall{9 << 20, 5 << 20};
+
+using Meanings = std::map<std::string, std::function<void()>>;
+
+raft::SharedConfiguration members(std::uint64_t count) {
+  std::vector<raft::Member> all;
+  for (std::uint64_t n = 1; n <= count; ++n)
+    all.push_back({.id = raft::ServerId("n" + std::to_string(n)), .number = n});
+  return std::make_shared<const raft::Configuration>(raft::founding_configuration(all));
+}
+
+Meanings own_files(Contents& c) {
+  const auto proposal = [&c](std::uint64_t level) {
+    c.proposal = FoundingProposal{
+        .cluster_id = {}, .founders = {{kId, "a:1", "a:2"}}, .feature_level = level};
+  };
+  return {{"db", [&] { c.has_database = c.has_hard_state = true; }},
+          {"hardstate", [&] { c.has_hard_state = true; }},
+          {"forced", [&] { c.was_forced = true; }},
+          {"replacement", [&] { c.has_replacement = true; }},
+          {"outdated", [&] { c.successor = "/new"; }},
+          {"proposal", [=] { proposal(1); }},
+          {"newer-proposal", [=] { proposal(kv::kFeatureLevel + 1); }},
+          {"bad-proposal", [&] { c.proposal = failure("bad"); }},
+          {"token", [&] { c.join_token = JoinToken{kId, 5}; }},
+          {"bad-token", [&] { c.join_token = failure("bad"); }},
+          {"no-member", [&] { c.member = NoMember{}; }},
+          {"intact", [&] { c.member = IntactMember{kId}; }},
+          {"no-members", [&] { c.member = IntactMember{.id = kId, .knows_members = false}; }},
+          {"interrupted", [&] { c.member = InterruptedCommit{}; }},
+          {"unreadable", [&] { c.member = Error{"cannot read"}; }},
+          {"damaged", [&] { c.member = DamagedMember{kId, kDamage}; }},
+          {"mendable", [&] { c.member = DamagedMember{kId, kDamage, {}, repair::Mended{}}; }},
+          {"beyond-repair", [&] { c.member = DamagedMember{kId, kDamage, {}, repair::Refused{}}; }},
+          {"salvaged", [&] { c.salvaged = SalvagedMember{kId, members(3)}; }},
+          {"alone", [&] { std::get<SalvagedMember>(c.salvaged).members = members(1); }},
+          {"gap", [&] { std::get<SalvagedMember>(c.salvaged).gap = "entry 8"; }},
+          {"diverged", [&] { std::get<SalvagedMember>(c.salvaged).diverged = true; }},
+          {"no-entries", [&] { std::get<SalvagedMember>(c.salvaged).has_entries = false; }}};
+}
+
+Meanings etcd_files(Contents& c) {
+  return {{"folder", [&] { c.etcd_folder = EtcdFolder{.consistent_index = 50}; }},
+          {"open-mark",
+           [&] { c.etcd_folder->mark = TakeoverMark{50, TakeoverPlan{{}, 2, *members(2)}}; }},
+          {"final-mark", [&] { c.etcd_folder->mark = TakeoverMark{50}; }},
+          {"emptied", [&] { c.etcd_folder->consistent_index = 0; }},
+          {"changed", [&] { c.etcd_folder->consistent_index = 3; }},
+          {"data", [&] { c.etcd_data = EtcdData{{.member = 1, .members = {{1}, {2}}}}; }},
+          {"bad-data", [&] { c.etcd_data = kDamage; }},
+          {"restored", [&] { std::get<EtcdData>(c.etcd_data).holdings.restored_digest = 1; }},
+          {"no-memory", [&] { std::get<EtcdData>(c.etcd_data).memory = kTooSmall; }},
+          {"no-disk", [&] { std::get<EtcdData>(c.etcd_data).free_disk = kTooSmall; }},
+          {"no-quota", [&] { std::get<EtcdData>(c.etcd_data).quota = kTooSmall; }}};
+}
+
+void set_up(const Row& row, Contents& contents, Options& o) {
+  Meanings meanings{{"peers", [&] { o.peers = {"b:1"}; }},
+                    {"only-self", [&] { o.peers = {"a:1"}; }},
+                    {"expect", [&] { o.bootstrap_expect = 2; }},
+                    {"other-id", [&] { o.self.id = raft::ServerId("n9"); }},
+                    {"other-address", [&] { o.peer_addresses[kId] = "c:1"; }},
+                    {"bad-cluster", [&] { o.first_start_error = "bad cluster"; }},
+                    {"etcd", [&] { o.as_etcd = true; }},
+                    {"force", [&] { o.as_etcd = o.force_new_cluster = true; }},
+                    {"skip", [&] { o.skip_size_check = true; }}};
+  meanings.merge(own_files(contents));
+  meanings.merge(etcd_files(contents));
+  std::istringstream words(std::string(row.directory) + " " + row.options);
+  for (std::string word; words >> word;) meanings.at(word)();
+}
+
+// A refusal's message is shortened to `part` if it contains that.
+std::string text_of(const Plan& plan, const std::string& part) {
+  constexpr std::array kSteps{"replace", "lock",         "note",  "unnote", "complete",
+                              "mend",    "begin-repair", "count", "forget", "token"};
+  constexpr std::array kNext{"",       "load-", "again",     "resume", "repair",
+                             "create", "join",  "take-over", "force"};
+  constexpr std::array kLoads{"member", "salvaged", "etcd"};
+  constexpr std::array kFaults{"options: ", "storage: ", "identity: "};
+  std::string text;
+  for (const Step step : plan.steps) text.append(kSteps.at(std::to_underlying(step))).append(" ");
+  text += kNext.at(plan.next.index());
+  if (const auto* load = std::get_if<Load>(&plan.next))
+    text += kLoads.at(std::to_underlying(*load));
+  const auto* refusal = std::get_if<Refuse>(&plan.next);
+  if (refusal == nullptr) return text;
+  const std::string& message = refusal->why.message;
+  return text + kFaults.at(std::to_underlying(refusal->fault)) +
+         (message.contains(part) ? part : message);
+}
+
+TEST(StartPlan, FollowsTheTable) {
+  for (const Row& row : kTable) {
+    Contents contents;
+    Options options{.self = {kId, "a:1", "a:2"}, .id_given = true, .dir = "dir"};
+    set_up(row, contents, options);
+    EXPECT_EQ(text_of(plan_start(contents, options), row.plan.substr(row.plan.find(' ') + 1)),
+              row.plan)
+        << row.directory << " | " << row.options;
+  }
+}
+
+}  // namespace
+}  // namespace anchor::start::start_plan_test
