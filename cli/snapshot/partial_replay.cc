@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "io/import/value_check.h"
+#include "io/storage/data_directory.h"
 #include "io/storage/stopped_member.h"
 
 namespace anchor::cli {
@@ -48,6 +49,10 @@ Result<ReplayedDirectory> replay_directory(const std::string& path,
   if (const auto sound = io::check_values(salvaged->state); !sound)
     return std::unexpected(sound.error());
   ReplayedDirectory data{*std::move(salvaged), {}};
+  if (const auto successor = io::read_successor(path)) {
+    data.damage.push_back("it was moved away while its server ran, and lacks the later writes" +
+                          (successor->empty() ? "" : " in " + *successor));
+  }
   if (!stop.before) return data;
   if (*stop.before <= data.snapshot_index) {
     return failure("cannot stop before entry " + std::to_string(stop.before->value()) +

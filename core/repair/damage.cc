@@ -206,8 +206,13 @@ Result<void> add_fetched(storage::StoredMember& stored, storage::SnapshotFiles& 
   mend_with(mends, newest->state.cluster_id, **fetched);
   add_mends(stored, mends);
   stored.last_commit_torn = true;
-  if ((*fetched)->acknowledged > (*fetched)->after.index + (*fetched)->entries.size())
-    stored.write_ahead_damage = kAcknowledgedCommitLost;
+  // Entries of an earlier term may be a dead end, and a snapshot may have come after the file.
+  const std::vector<raft::Entry>& entries = (*fetched)->entries;
+  const bool is_sure = !entries.empty() && entries.back().term == newest->state.hard_state.term;
+  raft::Index end = is_sure ? entries.back().index : (*fetched)->after.index;
+  if (const auto snapshot = storage::newest_snapshot_meta(snapshots, newest->state.cluster_id))
+    end = std::max(end, snapshot->position.index);
+  if ((*fetched)->acknowledged > end) stored.write_ahead_damage = kAcknowledgedCommitLost;
   return {};
 }
 

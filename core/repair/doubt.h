@@ -17,7 +17,8 @@ inline constexpr Duration kTornCommitGrace = 30s;
 // Finds the entries that an incomplete last commit may have had. A crash may have torn the commit,
 // or the member has acknowledged it and the disk has damaged it later. Both look alike.
 //
-// Why an acknowledged write survives if a member that has it answers:
+// Why an acknowledged write survives if a member answers that has the entry by which it was
+// committed:
 //  1. A new term, a truncation and a new feature level go to the database, and not to the
 //     write-ahead file. So the commit only appended, in the member's current term.
 //  2. A leader counts acknowledgements only for entries of its own term. So if the commit has

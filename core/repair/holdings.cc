@@ -62,8 +62,11 @@ std::vector<raft::Entry> entries_within(const Holdings& holdings, raft::Index be
 raft::LogPosition end_of_tail(const Holdings& holdings, const Tail& tail) {
   const raft::Index index = tail.after.index;
   // A damaged server's log may end before its snapshot.
-  if (holdings.snapshot && !holdings.runs.empty() && holdings.snapshot->position.index > index) {
-    const raft::LogPosition last{holdings.runs.back().last, holdings.runs.back().term};
+  if (holdings.snapshot && holdings.snapshot->position.index > index) {
+    const raft::LogPosition last =
+        holdings.runs.empty()
+            ? holdings.base
+            : raft::LogPosition{holdings.runs.back().last, holdings.runs.back().term};
     if (!raft::at_least_as_up_to_date(last, holdings.snapshot->position))
       return holdings.snapshot->position;
   }

@@ -288,9 +288,9 @@ void Repair::end_doubt() {
   doubt_.reset();
 }
 
-// The log may have had acknowledged entries. Giving it up loses none of them: a leader exists, and
-// so has all that were committed, and the member does not vote until it has that leader's commit
-// index (core/raft/election.h). The term and the vote stay, so it never votes twice.
+// The log may have had acknowledged entries. Giving it up elects no leader without them: the member
+// does not vote until it has the commit index of a current leader (core/raft/election.h), and any
+// quorum without it still includes a holder. The term and the vote stay, so it never votes twice.
 void Repair::give_up_log(const std::string& reason) {
   if (damage_.alone()) {
     outcome_ = Refused{"there is no other voter", Refused::WayOut::kRestore};

@@ -52,7 +52,7 @@ SalvagedMember summary_of(const storage::Salvaged& data) {
           .members = data.log.configuration(),
           .has_entries = data.log.last().index > raft::Index(),
           .diverged = data.diverged,
-          .gap = data.incomplete ? data.damage.at(0) : ""};
+          .gap = data.gap};
 }
 
 }  // namespace anchor::start

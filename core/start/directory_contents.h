@@ -55,7 +55,6 @@ struct SalvagedMember {
   raft::SharedConfiguration members;
   bool has_entries = true;
   bool diverged = false;
-  // Says why entries that the member had stored are missing; else empty.
   std::string gap{};
   std::optional<Error> unsound_value{};
 };
@@ -73,8 +72,9 @@ struct EtcdFolder {
 };
 // What the data needs of a resource, and what this server has.
 struct Fit {
-  std::uint64_t needed_bytes = 0;
+  std::uint64_t needed_bytes = 0;  // to take writes
   std::uint64_t present_bytes = 0;
+  std::uint64_t least_bytes = 0;  // to start, and to take deletes
 };
 struct EtcdData {
   EtcdHoldings holdings;
@@ -87,7 +87,8 @@ struct EtcdData {
 };
 
 struct Contents {
-  // Set if the directory was moved away under its server: where that went on, or else empty.
+  // Set if the directory was moved away under its server: where that went on, or empty if
+  // no other path is known.
   std::optional<std::string> successor{};
   // A forced start was interrupted while it replaced the files.
   bool has_replacement = false;

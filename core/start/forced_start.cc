@@ -15,7 +15,8 @@ ForcedStart::ForcedStart(const storage::Salvaged& data, const Options& options,
       // A member that was added later is only in the options.
       addresses_(options.peers.begin(), options.peers.end()),
       patience_ends_(patience_ends) {
-  ANCHOR_ASSERT(options.force_new_cluster && !data.incomplete && !data.diverged);
+  ANCHOR_ASSERT(options.force_new_cluster && !data.incomplete && data.gap.empty() &&
+                !data.diverged);
   ANCHOR_ASSERT(data.applied_index == data.log.last().index, "the state has the whole log");
   const raft::Configuration& members = configurations_.front();
   for (const raft::Member& member : members.members) addresses_.insert(member.address);
@@ -50,7 +51,7 @@ std::optional<std::string> ForcedStart::take(const std::string& address, const S
     return std::nullopt;
   const std::string names = raft::names_of(std::vector(answering_.begin(), answering_.end()));
   return "runs, and this member forms a quorum with " + names +
-         ". Remove the flag to keep all writes, or stop " + names;
+         ". Remove the flag to keep all writes; if no leader is elected then, stop " + names;
 }
 
 bool ForcedStart::has_quorum(const raft::Configuration& members) const {

@@ -220,10 +220,13 @@ Plan refuse_both_data(const EtcdFolder& folder, const Options& options) {
       restore + ", on all members. To keep anchor's data, move 'member' away");
 }
 
-std::optional<Refuse> foresee(const TakeOver& takeover, const Options& options) {
-  const EtcdHoldings& held = takeover.options.holdings;
+bool is_learner(const EtcdHoldings& held) {
   const auto self = std::ranges::find(held.members, held.member, &EtcdMember::id);
-  if (self != held.members.end() && self->is_learner) {
+  return self != held.members.end() && self->is_learner;
+}
+
+std::optional<Refuse> foresee(const TakeOver& takeover, const Options& options) {
+  if (is_learner(takeover.options.holdings)) {
     const Plan join = plan_join(options);
     const auto* refusal = std::get_if<Refuse>(&join.next);
     return refusal != nullptr ? std::optional(*refusal) : std::nullopt;
@@ -235,18 +238,18 @@ std::optional<Refuse> foresee(const TakeOver& takeover, const Options& options) 
 }
 
 // Returns the resources that are too small, with their figures; empty if the data fits.
-std::string shortage_of(const EtcdData& data, bool with_quota) {
+std::string shortage_of(const EtcdData& data, std::uint64_t Fit::* needed) {
   constexpr std::uint64_t kMiB = 1 << 20;
   std::string text;
-  const auto add = [&text](const Fit& fit, const std::string& resource) {
-    if (fit.needed_bytes <= fit.present_bytes) return;
+  const auto add = [&](const Fit& fit, const std::string& resource) {
+    if (fit.*needed <= fit.present_bytes) return;
     text += (text.empty() ? "the data needs " : "; it needs ") +
-            std::to_string((fit.needed_bytes + kMiB - 1) / kMiB) + " MiB of " + resource +
+            std::to_string((fit.*needed + kMiB - 1) / kMiB) + " MiB of " + resource +
             ", but this server has " + std::to_string(fit.present_bytes / kMiB) + " MiB";
   };
   add(data.memory, "memory");
   add(data.free_disk, "free disk space with --disk-reserve");
-  if (with_quota) add(data.quota, "quota (--quota-backend-bytes, or half of the memory)");
+  add(data.quota, "quota (--quota-backend-bytes, or half of the memory)");
   return text;
 }
 
@@ -259,9 +262,11 @@ Plan plan_takeover(const EtcdData& data, const std::optional<TakeoverPlan>& mark
                               "/member has the mark of another member: delete that file");
   }
   // A voter that refuses never answers, so no directory gets a mark. With a mark it is too late,
-  // since the cluster may exist. A restore must start even above its quota, to let clients delete.
-  const std::string shortage = shortage_of(data, !held.restored_digest);
-  if (!shortage.empty() && !marked && !options.skip_size_check) {
+  // since the cluster may exist. A restore has no working etcd to return to, so it only has to
+  // start.
+  const std::string shortage =
+      shortage_of(data, held.restored_digest ? &Fit::least_bytes : &Fit::needed_bytes);
+  if (!shortage.empty() && !marked && !is_learner(held) && !options.skip_size_check) {
     return refuse_etcd_folder(
         "cannot take over from etcd: " + shortage +
         ". Nothing was changed. Give the server more, or start etcd and delete keys. To go on at "
@@ -273,7 +278,7 @@ Plan plan_takeover(const EtcdData& data, const std::optional<TakeoverPlan>& mark
   TakeOver takeover{{self, held, data.predecessor, data.has_access_control, options.seed},
                     marked,
                     options.force_new_cluster && std::ranges::any_of(held.members, is_other)};
-  takeover.shortage = shortage_of(data, true);
+  takeover.shortage = shortage_of(data, &Fit::needed_bytes);
   takeover.foreseen = foresee(takeover, options);
   return {{}, std::move(takeover), self.id, true};
 }
@@ -328,7 +333,8 @@ Plan plan_start(const Contents& contents, const Options& options) {
         kIdentity,
         options.dir +
             " is outdated: it was moved away while its server ran, and that server went on in " +
-            (contents.successor->empty() ? "the original place" : *contents.successor) +
+            (contents.successor->empty() ? "a new directory at the original path"
+                                         : *contents.successor) +
             ". Use that directory, and move it only while the server is stopped. If it is lost, "
             "delete " +
             options.dir + "/outdated to start without the later writes");

@@ -76,6 +76,17 @@ Result<RecoveredMember> recover_intact_part(StoredMember stored, SnapshotFiles& 
   return member;
 }
 
+// Returns Salvaged::gap for files without damage.
+std::string gap_of_intact(const raft::Recovered& found) {
+  if (found.hard_state.log_end_unknown) return "its damaged log was not replaced yet";
+  // A member's incarnation is the index of the entry that has added it.
+  if (found.last_index().value() < found.self.incarnation.value())
+    return "it has not caught up since it joined";
+  if (found.last_index() < found.features.access_index)
+    return "it lacks changes of users and roles";
+  return {};
+}
+
 }  // namespace
 
 Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots, const ReplayStop& stop) {
@@ -102,6 +113,7 @@ Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots, const Re
     damage.push_back("the snapshot " + file.name + " is damaged: " + file.reason);
   }
   raft::Recovered& found = member->raft;
+  std::string gap = incomplete ? damage.front() : gap_of_intact(found);
   const raft::Index snapshot =
       found.snapshots.empty() ? raft::Index() : found.snapshots.back().position.index;
   const bool diverged = found.hard_state.distrusted > snapshot;
@@ -127,7 +139,8 @@ Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots, const Re
                   .state = std::move(member->store),
                   .damage = std::move(damage),
                   .incomplete = incomplete || shortened,
-                  .diverged = diverged};
+                  .diverged = diverged,
+                  .gap = std::move(gap)};
 }
 
 Result<void> read_entries(const Salvaged& data, const ReadRecords& records, raft::Index first,

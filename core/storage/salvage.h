@@ -31,6 +31,8 @@ struct Salvaged {
   bool incomplete = false;
   // The member's data had differed from the majority's, and was not repaired yet.
   bool diverged = false;
+  // Says why entries are known to be missing, also if they have never arrived; else empty.
+  std::string gap{};
 };
 
 // Reads as much of a member's data as forms a log without gaps. Unlike recover(), it accepts lost

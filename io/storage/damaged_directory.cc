@@ -37,7 +37,6 @@ Result<void> give_up_log(const DataDirectory& directory, const codec::StableStat
   Result<void> done = make_given_up_folder(directory);
   if (done) done = move_aside(directory.path_of(kDatabaseFile), folder);
   if (done) done = move_aside(directory.path_of(wal::kFileName), folder);
-  if (done) done = directory.remove_file(kLostCommitFile);
   if (!done) return done;
   done = db::write_new_database(directory.path(), state, [&](const LmdbTransaction& transaction) {
     const Bytes members = codec::encode_membership(state.cluster_id, *state.notes.members);

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <climits>
 #include <filesystem>
 #include <tuple>
 #include <utility>
@@ -125,6 +126,14 @@ bool has_member_files(const std::string& directory) {
   return has_entry(directory, kDatabaseFile) || has_entry(directory, kHardStateFile);
 }
 
+std::optional<std::string> read_successor(const std::string& directory) {
+  if (!has_entry(directory, kOutdatedFile)) return std::nullopt;
+  const std::string text =
+      read_small_file(std::filesystem::path(directory) / kOutdatedFile, PATH_MAX).value_or("");
+  const std::string path = text.substr(0, text.find_first_of("\r\n"));
+  return path == whole_path(directory) ? "" : path;
+}
+
 std::string whole_path(const std::string& path) {
   std::error_code invalid;
   const std::filesystem::path whole = std::filesystem::absolute(path, invalid).lexically_normal();
@@ -195,10 +204,6 @@ bool DataDirectory::is_at_its_path() const {
 
 Result<void> DataDirectory::lock_again() {
   if (is_at_its_path()) {
-    // All files may have moved together, as with 'mv DIR/* OTHER'.
-    if (auto other = File::open(present_path(lock_.file).parent_path(), O_RDONLY | O_DIRECTORY);
-        other && abandoned_.empty())
-      abandoned_.push_back(*std::move(other));
     const auto locked = lock_file();
     return locked ? Result<void>() : plain_error(locked.error());
   }
@@ -215,6 +220,13 @@ Result<void> DataDirectory::lock_again() {
   const std::lock_guard guard(*mutex_);
   abandoned_.push_back(std::exchange(lock_, std::move(opened->lock_)).directory);
   return {};
+}
+
+void DataDirectory::follow_moved(const File& database) {
+  if (!abandoned_.empty() || !is_at_its_path()) return;
+  auto other = File::open(present_path(database).parent_path(), O_RDONLY | O_DIRECTORY);
+  if (other && FilePlace(*other, path_).is_lost() && has_entry(other->path(), kHardStateFile))
+    abandoned_.push_back(*std::move(other));
 }
 
 std::string DataDirectory::mark_abandoned() {

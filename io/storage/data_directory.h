@@ -24,8 +24,8 @@ inline constexpr std::string_view kJoiningFile = "joining";
 inline constexpr std::string_view kForcedFile = "forced";
 // The grace period has ended the doubt about a last commit, and the member has not caught up since.
 inline constexpr std::string_view kUnconfirmedCommitFile = "commit-unconfirmed";
-// Another member has then shown that the commit was acknowledged, so the log must be given up.
-inline constexpr std::string_view kLostCommitFile = "commit-lost";
+// Another member has then refused it as outdated, so the next start doubts that commit again.
+inline constexpr std::string_view kDoubtedCommitFile = "commit-doubted";
 // The directory was moved away under its server. The file has the path at which the server went on.
 inline constexpr std::string_view kOutdatedFile = "outdated";
 
@@ -44,6 +44,8 @@ using DataDirectoryFailure = std::variant<DirectoryInUse, UnusablePath, Error>;
 // searched.
 bool has_entry(const std::string& directory, std::string_view name);
 bool has_member_files(const std::string& directory);
+// Returns the path in kOutdatedFile: empty if it names no other directory, and nullopt without it.
+std::optional<std::string> read_successor(const std::string& directory);
 // Returns the path as DataDirectory has it: absolute, and without a final slash. Returns an empty
 // text if there is no such path.
 std::string whole_path(const std::string& path);
@@ -80,8 +82,10 @@ class DataDirectory {
   // Creates and locks the directory again. Refuses a path that is on another volume now, and
   // another directory that is in use or has a server's files.
   Result<void> lock_again();
-  // Marks the directories to which the member's files had moved before lock_again(), so that no
-  // server starts there. Returns a text for the operator; empty if there are none.
+  // Notes where the open database is, if the files have moved without their directory.
+  void follow_moved(const File& database);
+  // Marks the directories with the member's old files, as those two functions found them, so that
+  // no server starts there. Returns a text for the operator; empty if there are none.
   std::string mark_abandoned();
 
  private:

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "core/codec/format_versions.h"
-#include "core/repair/damage.h"
 #include "core/storage/hard_state_file.h"
 
 namespace anchor::io::db {
@@ -278,13 +277,9 @@ Result<std::optional<WriteAheadFile::Move>> read_write_ahead(const fs::path& dir
       note ? WriteAheadFile::read(directory, *note)
            : wal::Contents{.damage = "the note on raft.wal in raft.db is damaged"};
   if (!contents) return std::unexpected(contents.error());
-  if (has_entry(directory, kLostCommitFile)) {
-    contents->damage = repair::kAcknowledgedCommitLost;
-    contents->only_gaps = false;
-  }
   stored.write_ahead_damage = contents->damage;
   stored.only_gaps = contents->only_gaps;
-  stored.last_commit_torn = contents->last_commit_torn;
+  stored.last_commit_torn = contents->last_commit_torn || has_entry(directory, kDoubtedCommitFile);
   if (!note || note->file_bytes == 0) return std::nullopt;
 
   const wal::Changes changes = wal::changes_of(contents->items);

@@ -66,7 +66,6 @@ Result<void> make_member(const DataDirectory& directory, const codec::StableStat
   Result<void> done =
       directory.write_file_durably(kHardStateFile, storage::new_hard_state_file(initial).view());
   if (done) done = WriteAheadFile::remove(directory.path());
-  if (done) done = directory.remove_file(kLostCommitFile);
   if (done) done = db::write_new_database(directory.path(), initial, fill);
   if (done) done = db::install_new_database(directory.path());
   return done;
@@ -224,6 +223,7 @@ Result<OpenedLogStore> LogStore::count_start(const DataDirectory& directory, Loa
                                                *std::move(file), *std::move(copy), obsolete,
                                                member.raft));
   Result<void> renewed = WriteAheadFile::remove(directory.path());
+  if (renewed) renewed = directory.remove_file(kDoubtedCommitFile);
   if (renewed) renewed = repair::remove_fetched(*snapshots);
   if (renewed) renewed = store->fit_write_ahead_file();
   if (!renewed) return std::unexpected(renewed.error());

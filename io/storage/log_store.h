@@ -100,6 +100,7 @@ class LogStore {
 
   // Returns the path of a file that has vanished, or was not completely written again; else empty.
   std::string missing_file() const;
+  const File& database_file() const { return database_file_; }
   // Writes such files again, from memory and from the database, which is still open. After an error
   // of the kind kMissing, call this again before the next commit. After any other, the process must
   // end. Requires: the directory is locked and at its path.

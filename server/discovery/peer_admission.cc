@@ -226,7 +226,7 @@ void PeerAdmission::on_start_refused(const io::PeerHello& peer, raft::StartRefus
     return peer_failures_.warn_once(who, who + " refuses this server: " + refusal.reason);
   }
   if (outdated) {
-    handlers_.outdated();
+    handlers_.outdated(who + " refuses this server: " + refusal.reason);
     exit_with(
         log_, kExitIdentity,
         options_.dir + " is an older copy of the data directory of " + id_ + ": " + who +

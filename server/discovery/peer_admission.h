@@ -31,7 +31,7 @@ class PeerAdmission final : public io::PeerTransportHandler {
     std::function<raft::SharedConfiguration()> members;
 
     // Called before the process ends because its directory is outdated.
-    std::function<void()> outdated;
+    std::function<void(const std::string& refusal)> outdated;
     std::function<bool()> shuts_down;
     // Returns whether a certificate may identify a member by its host.
     std::function<bool()> accepts_hosts;

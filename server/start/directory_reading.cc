@@ -1,6 +1,5 @@
 #include "server/start/directory_reading.h"
 
-#include <climits>
 #include <filesystem>
 #include <functional>
 #include <string>
@@ -29,18 +28,10 @@ std::optional<Result<Value>> read_request(const std::string& directory, std::str
   return decode(Bytes::copy_of(*stored));
 }
 
-std::optional<std::string> read_successor(const std::string& directory) {
-  if (!io::has_entry(directory, io::kOutdatedFile)) return std::nullopt;
-  const std::string text =
-      io::read_small_file(std::filesystem::path(directory) / io::kOutdatedFile, PATH_MAX)
-          .value_or("");
-  return text.substr(0, text.find_first_of("\r\n"));
-}
-
 start::Contents read_small_files(const std::string& directory) {
   const auto has = std::bind_front(io::has_entry, directory);
   const auto hard_state = io::HardStateCopy::read(directory);
-  return {.successor = read_successor(directory),
+  return {.successor = io::read_successor(directory),
           .has_replacement = io::has_replacement(directory),
           .has_database = has(io::kDatabaseFile),
           .has_hard_state = has(io::kHardStateFile),

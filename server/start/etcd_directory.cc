@@ -73,10 +73,11 @@ start::EtcdData summary_of(const io::EtcdMemberData& data, const Options& option
   return {.holdings = data.holdings,
           .predecessor = origin ? std::optional(origin->meta.cluster_id) : std::nullopt,
           .has_access_control = data.keys.access()->enabled(),
-          .memory = {io::MemoryBudget::needed_for(size) + kBaseBytes, io::usable_memory_bytes()},
+          .memory = {io::MemoryBudget::needed_for(size) + kBaseBytes, io::usable_memory_bytes(),
+                     size + size / 4 + kBaseBytes},
           // Beside the first snapshot, the next one must fit.
           .free_disk = {2 * size + io::room_for_reserve(reserve) + kBaseBytes,
-                        volume ? volume->free : UINT64_MAX},
+                        volume ? volume->free : UINT64_MAX, size + kBaseBytes},
           .quota = {size + 1, settings_for(options, data.keys).quota_bytes}};
 }
 

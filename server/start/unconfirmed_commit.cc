@@ -12,13 +12,14 @@ void UnconfirmedCommit::follow(const Replica& replica) {
     is_noted_ = !directory_.remove_file(io::kUnconfirmedCommitFile);
 }
 
-void UnconfirmedCommit::refused_as_outdated() const {
+void UnconfirmedCommit::refused_as_outdated(const std::string& refusal) const {
   if (!at_start_ || !directory_.is_at_its_path()) return;
-  exit_unless_stored(log_, directory_.write_file_durably(io::kLostCommitFile, {}));
+  exit_unless_stored(log_, directory_.write_file_durably(io::kDoubtedCommitFile, {}));
   exit_unless_stored(log_, directory_.remove_file(io::kUnconfirmedCommitFile));
   exit_with(log_, kExitStorage,
-            "another member knows that this server had acknowledged the incomplete commit that it "
-            "has dropped. Start the server again: it then takes the leader's log. Check the disk");
+            refusal +
+                ". This server has dropped an incomplete last commit, which may explain that. "
+                "Start it again: it then asks the others for those entries");
 }
 
 }  // namespace anchor::server

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <string>
+
 #include "core/replica/replica.h"
 #include "io/storage/data_directory.h"
 #include "server/process/server_log.h"
@@ -8,7 +10,7 @@ namespace anchor::server {
 
 // Follows a member that has started without all answers about an incomplete last commit. A silent
 // member may know that the commit was acknowledged, and will take the directory for an older copy.
-// It is a damaged one, though, which the next start can repair.
+// The next start then asks about the commit again. A real copy is still refused afterwards.
 class UnconfirmedCommit {
  public:
   // Both must outlive this object.
@@ -17,8 +19,9 @@ class UnconfirmedCommit {
 
   // Call from time to time.
   void follow(const Replica& replica);
-  // Call when a member refuses this one as outdated. Ends the process if the commit explains that.
-  void refused_as_outdated() const;
+  // Call when a member refuses this one as outdated. Ends the process if the commit may explain
+  // that.
+  void refused_as_outdated(const std::string& refusal) const;
 
  private:
   const io::DataDirectory& directory_;

@@ -108,7 +108,7 @@ bool RecoveryCheck::run() {
   const Duration pending =
       std::max(Duration(), driver_.world().desk().last_deadline() - driver_.now());
   const bool doubts = std::ranges::any_of(driver_.world().nodes(), [](const Node& node) {
-    return node.disk && node.disk->doubted_end();
+    return node.disk && (node.disk->doubted_end() || node.disk->dropped() > raft::Index());
   });
   const Duration grace = doubts ? setup_.torn_commit_grace : Duration();
   wait_until([&] { return settled(); }, 40 * timeout_ + 10s + pending + grace + sending_time());
@@ -278,7 +278,7 @@ bool RecoveryCheck::can_end_doubt(const Node& node) const {
 }
 
 // Returns whether a member may know that the node had acknowledged a commit that it has dropped.
-// The node must give up its log then.
+// The node may have to give up its log then.
 bool RecoveryCheck::may_be_refused(const Node& node) const {
   if (node.disk->dropped() == raft::Index()) return false;
   return std::ranges::any_of(driver_.world().nodes(), [&](const Node& other) {

@@ -116,6 +116,8 @@ void AllChecks::repaired(const Node& node, const repair::Outcome& outcome) {
       // Later entries may be new to the node. The checks of its log cover them.
       if (doubted_end && index > *doubted_end) break;
       const auto fetched = codec::decode_log_record(kClusterId, index, record);
+      if (fetched && index <= image.base && fetched->term == checker_.committed_at(index).term)
+        continue;
       check(index <= mended->mends.discarded || (fetched && image.entry_at(index) == *fetched),
             "repairs-with-own-entries",
             node.id.name() + " puts another entry at index " + std::to_string(index.value()));

@@ -45,6 +45,10 @@ void ForceChecks::forced(const Node& node) {
                                  ? node.disk->doubted_end().value_or(image.last())
                                  : image.snapshot.index;
   const raft::LogPosition last = data.log.last();
+  check(last.index >= image.features.access_index &&
+            last.index.value() >= image.stable.self.incarnation.value(),
+        "force-keeps-its-log",
+        node.id.name() + " makes a new cluster, although it knows that it has not caught up");
   // A snapshot that a repair has fetched may have replaced a longer dead end.
   check(
       last.index >= stored || data.snapshot_index > image.snapshot.index, "force-keeps-its-log",

@@ -63,7 +63,7 @@ constexpr auto kPromises = std::to_array<Promise>({
      "3.8"},
     {"keeps-acknowledged-entries",
      "A server gets the committed entries of a damaged last commit back, if a member that has them "
-     "answers within the grace period of any start.",
+     "answers in full within the grace period of any start.",
      "3.8"},
     {"force-is-needed",
      "--force-new-cluster acts only if it is new, and no leader, quorum or successor answers.", ""},

@@ -79,14 +79,16 @@ void RepairChecks::asked_for_repair(const Node& node, const Node* asked,
     const bool holds = asked->up() ? asked->replica->raft().log().contains(lost)
                                    : lost.index <= asked->disk->doubted_end() &&
                                          asked->disk->image().term_at(lost.index) == lost.term;
-    if (holds) doubt->second.arriving = lost.index;
+    if (holds && lost.term == node.disk->image().stable.hard_state.term)
+      doubt->second.arriving = lost.index;
   }
 }
 
 void RepairChecks::took_repair_answer(const Node& node) {
   const auto doubt = doubts_.find(node.number);
   if (doubt != doubts_.end())
-    doubt->second.given = std::max(doubt->second.given, doubt->second.arriving);
+    doubt->second.given = std::max(
+        {doubt->second.given, doubt->second.arriving, node.repair->damage().snapshot_index});
 }
 
 void RepairChecks::repaired(const Node& node, const repair::Outcome& outcome) {
@@ -96,7 +98,9 @@ void RepairChecks::repaired(const Node& node, const repair::Outcome& outcome) {
   const auto* mended = std::get_if<repair::Mended>(&outcome);
   check(mended == nullptr || mended->doubt || node.disk->image().stable.hard_state.log_end_unknown,
         "keeps-acknowledged-entries", node.id.name() + " does not doubt its incomplete commit");
-  if (!doubt->second.lost.empty() || node.disk->hole() != raft::Index()) return;
+  if (!doubt->second.lost.empty() || node.disk->hole() != raft::Index() ||
+      node.disk->dropped() != raft::Index())
+    return;
   check(mended != nullptr && (!mended->doubt || !mended->doubt->was_acknowledged),
         "blames-no-sound-disk", node.id.name() + " reports damage, although it has lost no entry");
 }

@@ -68,6 +68,10 @@ void StepAudit::give_up(Awaited effect, std::size_t server) {
       " never met this damage; it needs a restart, or more time"};
   const auto entry = awaited_.extract({effect, server});
   if (entry.empty() || (effect == Awaited::kDamage && driver_.node(server).repair)) return;
+  // A forced start ends without a boot.
+  if (driver_.node(server).started_with_force &&
+      (effect == Awaited::kOptions || effect == Awaited::kDamage))
+    return;
   note(*entry.mapped(), effect == Awaited::kCopy
                             ? "the copy was never started"
                             : id_of(server).name() + kTexts.at(static_cast<std::size_t>(effect)));

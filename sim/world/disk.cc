@@ -210,7 +210,6 @@ void Disk::rot(const Decay& decay, const DiskImage& other) {
 std::optional<raft::DiskDamage> Disk::damage() const {
   using Part = raft::DiskDamage::Part;
   constexpr std::array kParts{Part::kRecord, Part::kSnapshot, Part::kSmallFiles, Part::kDatabase};
-  if (has_lost_commit_) return raft::DiskDamage{Part::kDatabase};
   if (!decay_ || (decay_->part == Decay::Part::kRecord && decayed_index_ <= compact_to_))
     return std::nullopt;
   if (decay_->is_of_commit()) return raft::DiskDamage{Part::kSmallFiles};
@@ -253,10 +252,6 @@ storage::StoredMember Disk::stored() const {
   } else {
     stored.database_damage = "the database is damaged";
   }
-  if (has_lost_commit_) {
-    stored.write_ahead_damage = repair::kAcknowledgedCommitLost;
-    stored.only_gaps = false;
-  }
   return stored;
 }
 
@@ -295,7 +290,7 @@ Result<storage::RecoveredMember> Disk::load(std::uint64_t tail_bytes,
   if (repair::doubts_last_commit(found))
     return failure("the last commit is incomplete", Error::Kind::kTornCommit);
   auto recovered = storage::recover(found, snapshots_.files(), {.tail_bytes = tail_bytes});
-  ANCHOR_ASSERT(recovered || ((decay_ || has_lost_commit_) && !mends), recovered.error().message);
+  ANCHOR_ASSERT(recovered || (decay_ && !mends), recovered.error().message);
   return recovered;
 }
 
@@ -332,6 +327,14 @@ void Disk::drop_last_commit() {
 }
 
 void Disk::append_fetched(const repair::Mends& mends) {
+  // If the first record was lost, the hole may also have covered entries that were compacted.
+  while (!image_.records.empty() && image_.base > mends.discarded &&
+         mends.records.contains(image_.base)) {
+    const Bytes& bytes = mends.records.at(image_.base);
+    const auto entry = codec::decode_log_record(image_.stable.cluster_id, image_.base, bytes);
+    image_.records.insert(image_.records.begin(), {entry.value().term, bytes});
+    image_.base = image_.base.previous();
+  }
   for (const auto& [index, bytes] : mends.records) {
     if (index <= std::max(image_.last_record(), mends.discarded)) continue;
     if (image_.records.empty()) image_.base = index.previous();
@@ -346,7 +349,6 @@ void Disk::give_up_log(const codec::StableState& state) {
   image_.membership = codec::encode_membership(state.cluster_id, *state.notes.members);
   image_.features = state.notes.features;
   compact_to_ = dropped_ = {};
-  has_lost_commit_ = false;
   decay_.reset();
   store_stable();
   renew_second_copy();

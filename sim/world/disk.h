@@ -149,9 +149,6 @@ class Disk {
   // Returns the last entry of damaged commits that starts have gone without, until a start has a
   // log as long; else zero.
   raft::Index dropped() const { return dropped_; }
-  // Makes the next start give up the log, because such a commit was acknowledged.
-  void note_lost_commit() { has_lost_commit_ = true; }
-  bool has_lost_commit() const { return has_lost_commit_; }
   // Replaces the database by an empty one (repair::Shortened).
   void give_up_log(const codec::StableState& state);
 
@@ -186,7 +183,6 @@ class Disk {
   // Nullopt unless the last commit went to the write-ahead file.
   std::optional<Newest> before_last_commit_;
   raft::Index dropped_;
-  bool has_lost_commit_ = false;
   bool was_forced_ = false;
   Bytes foreign_state_;  // of a swapped database
   // Obsolete records up to this index are being removed.

@@ -21,7 +21,8 @@ void OldEtcd::run_until_killed(const std::vector<std::size_t>& running) {
     Member& member = members_[number];
     const std::uint64_t known = std::min(member.logged, acknowledged()) - before;
     // etcd answers before either of these two is durable.
-    member.committed = before + draw(2) * draw(known + 1);
+    member.committed = before;
+    if (draw(2) == 0) member.committed += draw(known + 1);
     member.applied = before + draw(known + 1);
   }
 }

@@ -118,13 +118,14 @@ void Processes::run_replica(Node& node, storage::RecoveredMember recovered,
 }
 
 // A member knows that the node has dropped a commit that it had acknowledged. A supervisor starts
-// the process again.
+// the process again, which doubts the end of its log once more.
 void Processes::take_refusal(Node& node, const raft::Peer& refusing) {
   state_.in_process(node, state_.setup.background.delay_most, [this, &node, refusing] {
     if (!node.replica->raft().must_stop(refusing)) return state_.give(node, RefusedAsOutdated{});
     state_.note(node, "learns that it had acknowledged the commit that it has dropped");
     stop(node);
-    node.disk->note_lost_commit();
+    const Decay doubt{Decay::Part::kTornCommit};
+    if (node.disk->can_rot(doubt)) node.disk->rot(doubt, node.disk->image());
     start(node);
   });
 }

@@ -72,7 +72,7 @@ TEST(LastCommit, FetchedWriteSurvivesSecondCrash) {
   EXPECT_FALSE(std::filesystem::exists(directory + "/snapshots/fetched"));
 }
 
-TEST(LastCommit, ServerTakesLeadersLogIfDroppedCommitWasAcknowledged) {
+TEST(LastCommit, ServerAsksAgainIfDroppedCommitWasAcknowledged) {
   Cluster cluster;
   ASSERT_TRUE(cluster.start());
   Node& damaged = *cluster.others(cluster.leader())[0];

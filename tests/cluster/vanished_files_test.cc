@@ -89,6 +89,7 @@ TEST_F(VanishedFiles, MovedDirectoryIsRefusedButCanBeRead) {
   EXPECT_TRUE(moved.output().contains("went on in " + directory_)) << moved.output();
   const cli::CliResult recovered = cli::run_cli({"recover", moved.data_directory()});
   EXPECT_EQ(recovered.code, cli::ExitCode::kOk) << recovered.error;
+  EXPECT_TRUE(recovered.out.contains("lacks the later writes")) << recovered.out;
   fs::remove(moved.data_directory() + "/outdated");
   moved.start();
   ASSERT_TRUE(eventually([&] { return moved.is_ready(); })) << moved.output();
@@ -99,7 +100,7 @@ TEST_F(VanishedFiles, FilesThatMoveTogetherAreMarked) {
   const fs::path other = cluster_.path_of("other");
   fs::create_directory(other);
   change_files([&] {
-    for (const char* name : {"LOCK", "raft.db", "raft.wal", "hardstate", "snapshots"})
+    for (const char* name : {"raft.db", "raft.wal", "hardstate", "snapshots"})
       fs::rename(fs::path(directory_) / name, other / name);
   });
   expect_write_to_survive("second");

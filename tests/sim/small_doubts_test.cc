@@ -15,11 +15,13 @@ namespace {
 
 // n1 leads, and acknowledges a write. Servers are named by their digits.
 struct Case {
-  std::string lagging;  // has crashed before the write
-  std::string damaged;  // has the write only in a damaged last commit
-  std::string torn;     // has an incomplete commit that was never acknowledged
+  std::string lagging;    // has crashed before the write
+  std::string damaged;    // has the write only in a damaged last commit
+  std::string torn;       // has an incomplete commit that was never acknowledged
+  bool compacts = false;  // the holder has the write only in a snapshot
 };
-const std::array<Case, 8> kCases{{{"3", "2", ""},
+const std::array<Case, 9> kCases{{{"3", "2", "", true},
+                                  {"3", "2", ""},
                                   {"3", "1", ""},
                                   {"3", "2", "1"},
                                   {"3", "1", "3"},
@@ -36,6 +38,7 @@ std::vector<std::string> all_histories() {
   std::string order = "123";
   do {
     for (std::size_t count = 1; count <= 3; ++count) firsts.insert(order.substr(0, count) + "/");
+    firsts.insert(order.substr(0, 1) + "-/");
     for (const char* first_wait : {"", "-"}) {
       for (const char* second_wait : {"", "-"})
         lasts.push_back(order.substr(0, 1) + first_wait + order[1] + second_wait + order[2]);
@@ -57,10 +60,12 @@ bool must_survive(const Case& given, const std::string& history) {
   }
   std::string running;
   std::string waiting;
+  std::string timed_out;
   for (const char event : history) {
     if (event == '/') running.clear();
+    if (event == '-') timed_out += waiting;
     if (event == '/' || event == '-') waiting.clear();
-    if (given.damaged.contains(event)) waiting += event;
+    if (given.damaged.contains(event) && !timed_out.contains(event)) waiting += event;
     running += event;
     if (std::ranges::any_of(running, [&](char each) { return holders.contains(each); }))
       holders.insert(waiting.begin(), waiting.end());
@@ -77,9 +82,11 @@ std::string lines_of(const Case& given, const std::string& history) {
       lines.append(verb).append(" n").append(1, server).append(rest);
   };
   add("crash", given.lagging, "\n");
-  lines += "put a new\nwait 1ms\n";
+  if (given.compacts) lines.insert(0, "snapshot-bytes 1000\ntrailing-bytes 0\n");
+  lines += given.compacts ? "put a new\nput b large pad 2000\n" : "put a new\nwait 1ms\n";
   add("rot", given.damaged, " last-commit\n");
   add("rot", given.torn, " torn-commit\n");
+  if (given.compacts) lines += "wait 3s\n";
   for (const char event : "/" + history) {
     if (event == '/') add("crash", "123", " power\n");
     if (event == '-') lines += "wait 2500ms\n";

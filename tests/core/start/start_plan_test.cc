@@ -89,7 +89,9 @@ const std::vector<Row> kTable{
     {"folder data no-memory",                "etcd skip",       "take-over"},
     {"folder data no-disk open-mark",        "etcd",            "take-over"},
     {"folder data restored no-quota",        "etcd",            "take-over"},
-    {"folder data restored no-memory",       "etcd",            "storage: of memory"},
+    {"folder data restored no-memory",       "etcd",            "take-over"},
+    {"folder data restored too-large",       "etcd",            "storage: of memory"},
+    {"folder data learner too-large",        "etcd peers",      "take-over"},
 };
 // clang-format on
 
@@ -137,18 +139,21 @@ Meanings own_files(Contents& c) {
 }
 
 Meanings etcd_files(Contents& c) {
-  return {{"folder", [&] { c.etcd_folder = EtcdFolder{.consistent_index = 50}; }},
-          {"open-mark",
-           [&] { c.etcd_folder->mark = TakeoverMark{50, TakeoverPlan{{}, 2, *members(2)}}; }},
-          {"final-mark", [&] { c.etcd_folder->mark = TakeoverMark{50}; }},
-          {"emptied", [&] { c.etcd_folder->consistent_index = 0; }},
-          {"changed", [&] { c.etcd_folder->consistent_index = 3; }},
-          {"data", [&] { c.etcd_data = EtcdData{{.member = 1, .members = {{1}, {2}}}}; }},
-          {"bad-data", [&] { c.etcd_data = kDamage; }},
-          {"restored", [&] { std::get<EtcdData>(c.etcd_data).holdings.restored_digest = 1; }},
-          {"no-memory", [&] { std::get<EtcdData>(c.etcd_data).memory = kTooSmall; }},
-          {"no-disk", [&] { std::get<EtcdData>(c.etcd_data).free_disk = kTooSmall; }},
-          {"no-quota", [&] { std::get<EtcdData>(c.etcd_data).quota = kTooSmall; }}};
+  return {
+      {"folder", [&] { c.etcd_folder = EtcdFolder{.consistent_index = 50}; }},
+      {"open-mark",
+       [&] { c.etcd_folder->mark = TakeoverMark{50, TakeoverPlan{{}, 2, *members(2)}}; }},
+      {"final-mark", [&] { c.etcd_folder->mark = TakeoverMark{50}; }},
+      {"emptied", [&] { c.etcd_folder->consistent_index = 0; }},
+      {"changed", [&] { c.etcd_folder->consistent_index = 3; }},
+      {"data", [&] { c.etcd_data = EtcdData{{.member = 1, .members = {{1}, {2}}}}; }},
+      {"bad-data", [&] { c.etcd_data = kDamage; }},
+      {"restored", [&] { std::get<EtcdData>(c.etcd_data).holdings.restored_digest = 1; }},
+      {"no-memory", [&] { std::get<EtcdData>(c.etcd_data).memory = kTooSmall; }},
+      {"too-large", [&] { std::get<EtcdData>(c.etcd_data).memory = {9, 5, 6}; }},
+      {"learner", [&] { std::get<EtcdData>(c.etcd_data).holdings.members[0].is_learner = true; }},
+      {"no-disk", [&] { std::get<EtcdData>(c.etcd_data).free_disk = kTooSmall; }},
+      {"no-quota", [&] { std::get<EtcdData>(c.etcd_data).quota = kTooSmall; }}};
 }
 
 void set_up(const Row& row, Contents& contents, Options& o) {

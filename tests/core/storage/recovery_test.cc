@@ -7,6 +7,7 @@
 #include <string>
 
 #include "core/storage/hard_state_file.h"
+#include "core/storage/salvage.h"
 #include "core/storage/snapshot_save.h"
 #include "sim/world/virtual_files.h"
 
@@ -103,6 +104,22 @@ TEST(Recovery, LogWithoutMembersHasNoConfiguration) {
   const auto recovered = recover_log(member_of(state_of(4), {record_of(1, 1)}));
   ASSERT_TRUE(recovered);
   EXPECT_EQ(recovered->configuration(), nullptr);
+}
+
+TEST(Recovery, SalvageKnowsOfEntriesThatNeverArrived) {
+  const auto gap = [](std::uint64_t incarnation, std::uint64_t access_index) {
+    codec::StableState state = state_of(4);
+    state.self.incarnation = raft::Incarnation(incarnation);
+    StoredMember stored = member_of(state, {record_of(1, 1)});
+    stored.features.access_index = raft::Index(access_index);
+    stored.membership = codec::encode_membership(
+        state.cluster_id, raft::founding_configuration({{.id = state.self.id}}));
+    sim::VirtualFiles files;
+    return salvage(stored, files).value().gap;
+  };
+  EXPECT_EQ(gap(1, 1), "");
+  EXPECT_TRUE(gap(2, 0).contains("not caught up"));
+  EXPECT_TRUE(gap(0, 2).contains("users and roles"));
 }
 
 // --- With snapshots -----------------------------------------------------------------------------
