@@ -43,11 +43,12 @@ interface Gate {
   # is not zero, the refusal is permanent: the configuration with this index removed the sender.
   # With `removedAt` or `start`, `welcome` identifies the server that refuses.
   # `replaced` says that the receiver's cluster is a successor of the sender's.
+  # `lacksOnlyEntries` says that an outdated sender has the right boot and term.
   # With `forHeartbeats` this is the sender's second connection, which lasts no longer than its
   # first.
   handshake @0 (hello :Hello, receiver :Text, forHeartbeats :Bool)
       -> (refusal :Text, welcome :Hello, peer :Peer, removedAt :UInt64, start :StartRefusal,
-          replaced :Bool);
+          replaced :Bool, lacksOnlyEntries :Bool);
 
   # Sends a bootstrap message (core/discovery/founding.h) to a server without a cluster.
   found @1 (message :Data) -> (reply :Data);

@@ -178,7 +178,7 @@ std::optional<Reply> Client::try_all(const HttpRequestOut& request, Tries& tries
     if (options_.stretches)
       tries.stretch(link.travel + static_cast<int>(i + 1) * kRoundTrips * link.round_trip);
     // This request may have no time left for the others, so the next one begins with them.
-    if (!answer && !request.stop.stop_requested() && endpoints_.front() == endpoint)
+    if (i == 0 && !answer && !request.stop.stop_requested())
       std::ranges::rotate(endpoints_, endpoints_.begin() + 1);
     tries.awaits_lookup |= !answer && answer.error().awaits_lookup;
     tries.unresolved |= !answer && answer.error().unresolved;

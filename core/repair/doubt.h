@@ -17,8 +17,8 @@ inline constexpr Duration kTornCommitGrace = 30s;
 // Finds the entries that an incomplete last commit may have had. A crash may have torn the commit,
 // or the member has acknowledged it and the disk has damaged it later. Both look alike.
 //
-// Why an acknowledged write survives if a member answers that has the entry by which it was
-// committed:
+// Why an acknowledged write survives if a holder of the commit's entries answers before the member
+// takes part again:
 //  1. A new term, a truncation and a new feature level go to the database, and not to the
 //     write-ahead file. So the commit only appended, in the member's current term.
 //  2. A leader counts acknowledgements only for entries of its own term. So if the commit has

@@ -288,7 +288,7 @@ void Repair::end_doubt() {
   doubt_.reset();
 }
 
-// The log may have had acknowledged entries. Giving it up elects no leader without them: the member
+// The log may have had acknowledged entries. Every later leader still has those entries: the member
 // does not vote until it has the commit index of a current leader (core/raft/election.h), and any
 // quorum without it still includes a holder. The term and the vote stay, so it never votes twice.
 void Repair::give_up_log(const std::string& reason) {

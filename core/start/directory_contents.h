@@ -87,7 +87,7 @@ struct EtcdData {
 };
 
 struct Contents {
-  // Set if the directory was moved away under its server: where that went on, or empty if
+  // Set if the directory was moved away under its server: where the server continued, or empty if
   // no other path is known.
   std::optional<std::string> successor{};
   // A forced start was interrupted while it replaced the files.

@@ -127,6 +127,7 @@ Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots, const Re
         "changes of users and roles are lost, so access control may be off, or revoked credentials "
         "may work: check 'anchorctl auth status' and 'anchorctl user list'");
   }
+  if (damage.empty() && !gap.empty()) damage.push_back(gap);
   const raft::Index applied =
       member->stopped_at ? member->stopped_at->previous() : found.last_index();
   return Salvaged{.cluster_id = found.cluster_id,

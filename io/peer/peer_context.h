@@ -94,6 +94,7 @@ struct PeerRefusal {
   std::optional<raft::StartRefusal::Kind> start{};
   // This cluster has replaced the sender's (core/raft/types/successor.h).
   bool replaced = false;
+  bool lacks_only_entries = false;  // as in raft::StartRefusal
 };
 
 // Called on the loop's thread. Each function may call the transport, including its close().

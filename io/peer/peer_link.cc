@@ -165,7 +165,8 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
     } else if (removed_at != raft::Index() && impostor(peer).empty()) {
       link_.context_.handler.on_removed(peer, removed_at);
     } else if (start && impostor(peer).empty()) {
-      link_.context_.handler.on_start_refused(peer, {*start, reason});
+      link_.context_.handler.on_start_refused(peer,
+                                              {*start, reason, response.getLacksOnlyEntries()});
     } else {
       link_.context_.handler.on_refused(link_.peer_, reason);
     }

@@ -118,6 +118,7 @@ class PeerReception::Gate final : public CancellableServer<proto::Gate> {
       answer.setReplaced(refusal->replaced);
       if (!refusal->removed_at && !refusal->start) return kj::READY_NOW;
       if (refusal->removed_at) answer.setRemovedAt(refusal->removed_at->value());
+      answer.setLacksOnlyEntries(refusal->lacks_only_entries);
       if (refusal->start) answer.setStart(as_proto(*refusal->start));
       write_hello(*reception.context_.membership, answer.initWelcome());
       return kj::READY_NOW;

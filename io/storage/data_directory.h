@@ -44,7 +44,8 @@ using DataDirectoryFailure = std::variant<DirectoryInUse, UnusablePath, Error>;
 // searched.
 bool has_entry(const std::string& directory, std::string_view name);
 bool has_member_files(const std::string& directory);
-// Returns the path in kOutdatedFile: empty if it names no other directory, and nullopt without it.
+// Returns the path in kOutdatedFile: empty if it names no other directory, and nullopt if the file
+// is absent.
 std::optional<std::string> read_successor(const std::string& directory);
 // Returns the path as DataDirectory has it: absolute, and without a final slash. Returns an empty
 // text if there is no such path.
@@ -84,8 +85,8 @@ class DataDirectory {
   Result<void> lock_again();
   // Notes where the open database is, if the files have moved without their directory.
   void follow_moved(const File& database);
-  // Marks the directories with the member's old files, as those two functions found them, so that
-  // no server starts there. Returns a text for the operator; empty if there are none.
+  // Marks the old directories that lock_again() and follow_moved() have found, so that no
+  // server starts there. Returns a text for the operator; empty if there are none.
   std::string mark_abandoned();
 
  private:

@@ -133,6 +133,7 @@ std::optional<io::PeerRefusal> PeerAdmission::refuse(const io::PeerHello& hello,
       refusal.removed_at = raft::removed_at(node_->raft(), hello.peer);
       break;
     case kOutdated:
+      refusal.lacks_only_entries = decided->lacks_only_entries;
       refusal.start = raft::StartRefusal::Kind::kOutdated;
       peer_failures_.warn_once(
           peer, refused + ", which has an older copy of its data directory: " + refusal.reason);
@@ -226,7 +227,8 @@ void PeerAdmission::on_start_refused(const io::PeerHello& peer, raft::StartRefus
     return peer_failures_.warn_once(who, who + " refuses this server: " + refusal.reason);
   }
   if (outdated) {
-    handlers_.outdated(who + " refuses this server: " + refusal.reason);
+    if (refusal.lacks_only_entries)
+      handlers_.outdated(who + " refuses this server: " + refusal.reason);
     exit_with(
         log_, kExitIdentity,
         options_.dir + " is an older copy of the data directory of " + id_ + ": " + who +

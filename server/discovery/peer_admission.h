@@ -30,7 +30,7 @@ class PeerAdmission final : public io::PeerTransportHandler {
     std::function<Standing()> standing;
     std::function<raft::SharedConfiguration()> members;
 
-    // Called before the process ends because its directory is outdated.
+    // Called before the process ends because its log lacks acknowledged entries.
     std::function<void(const std::string& refusal)> outdated;
     std::function<bool()> shuts_down;
     // Returns whether a certificate may identify a member by its host.

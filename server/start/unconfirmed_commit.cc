@@ -16,10 +16,10 @@ void UnconfirmedCommit::refused_as_outdated(const std::string& refusal) const {
   if (!at_start_ || !directory_.is_at_its_path()) return;
   exit_unless_stored(log_, directory_.write_file_durably(io::kDoubtedCommitFile, {}));
   exit_unless_stored(log_, directory_.remove_file(io::kUnconfirmedCommitFile));
-  exit_with(log_, kExitStorage,
+  exit_with(log_, kExitFailed,
             refusal +
-                ". This server has dropped an incomplete last commit, which may explain that. "
-                "Start it again: it then asks the others for those entries");
+                ". This server has dropped an incomplete last commit earlier. Start it again: it "
+                "then asks the others for the missing entries");
 }
 
 }  // namespace anchor::server

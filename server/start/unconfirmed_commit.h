@@ -10,7 +10,8 @@ namespace anchor::server {
 
 // Follows a member that has started without all answers about an incomplete last commit. A silent
 // member may know that the commit was acknowledged, and will take the directory for an older copy.
-// The next start then asks about the commit again. A real copy is still refused afterwards.
+// The next start then asks about the commit again. That can only lengthen the log by
+// entries of a leader; it cannot undo the votes that the member has given meanwhile.
 class UnconfirmedCommit {
  public:
   // Both must outlive this object.
@@ -19,8 +20,8 @@ class UnconfirmedCommit {
 
   // Call from time to time.
   void follow(const Replica& replica);
-  // Call when a member refuses this one as outdated. Ends the process if the commit may explain
-  // that.
+  // Call when a member refuses this one for its short log. Ends the process if the commit may
+  // explain that.
   void refused_as_outdated(const std::string& refusal) const;
 
  private:

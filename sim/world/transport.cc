@@ -183,7 +183,7 @@ bool Transport::welcomes(Node& node, Node& sender, const raft::ServerStart& star
                                      .body = raft::NotMember{*removed_at}}});
   }
   if (!runs || refusal->kind != raft::HelloRefusal::Kind::kOutdated) return false;
-  if (!node.is_copy && sender.disk->dropped() > start.last_index) {
+  if (!node.is_copy && refusal->lacks_only_entries && sender.disk->dropped() > start.last_index) {
     if (!sender.paused) state_.refused_as_outdated(sender, node.start->peer);
     return false;
   }

@@ -85,7 +85,7 @@ TEST(LastCommit, ServerAsksAgainIfDroppedCommitWasAcknowledged) {
   damaged.start({"--torn-commit-grace", "1s"});
   ASSERT_TRUE(damaged.logs("member of a cluster", earlier)) << damaged.output();
   for (Node* other : cluster.others(damaged)) other->start();
-  EXPECT_EQ(damaged.wait(), Ended{.exit_code = 10}) << damaged.output();
+  EXPECT_EQ(damaged.wait(), Ended{.exit_code = 1}) << damaged.output();
   damaged.start();
   ASSERT_TRUE(cluster.wait_until_ready()) << damaged.output();
   EXPECT_EQ(damaged.get("/kv/last").value().body, "<acknowledged>");

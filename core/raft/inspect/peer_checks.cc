@@ -80,7 +80,11 @@ std::optional<HelloRefusal> refuse_hello(const Raft& raft, ClusterId cluster_id,
   std::optional<StartRefusal> refusal = refuse_start(raft, start);
   if (!refusal) return std::nullopt;
   const bool is_outdated = refusal->kind == StartRefusal::Kind::kOutdated;
-  return HelloRefusal{is_outdated ? Kind::kOutdated : Kind::kDuplicate, std::move(refusal->reason)};
+  ServerStart any_log = start;
+  any_log.log_end_unknown = true;
+  const auto other_cause = refuse_start(raft, any_log);
+  return HelloRefusal{is_outdated ? Kind::kOutdated : Kind::kDuplicate, std::move(refusal->reason),
+                      is_outdated && !other_cause};
 }
 
 std::optional<Index> removed_at(const Raft& raft, const Peer& peer) {

@@ -27,7 +27,8 @@ struct HelloRefusal {
     kDuplicate,  // as in StartRefusal
   };
   Kind kind{};
-  std::string reason;  // for the sender's log
+  std::string reason;               // for the sender's log
+  bool lacks_only_entries = false;  // as in StartRefusal
 };
 
 // Returns why a process of the cluster `cluster_id` that wants to reach `receiver` is refused;

@@ -30,6 +30,7 @@ struct StartRefusal {
   };
   Kind kind = Kind::kOutdated;
   std::string reason;
+  bool lacks_only_entries = false;  // an outdated process has the right boot and term
 };
 
 class MemberRecords {
