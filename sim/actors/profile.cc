@@ -423,7 +423,6 @@ Mix draw_starts(Choices& choices) {
 }
 
 Mix draw_everything(Choices& choices) {
-  if (choices.below(8, Stream::kStarts, 1) == 0) return draw_starts(choices);
   if (choices.below(8, Stream::kConditions, 1) == 0) return draw_steady(choices);
   if (choices.below(12, Stream::kMix, 2) == 0) return draw_greedy(choices);
   if (choices.below(6, Stream::kMix, 1) == 0) return draw_etcd(choices);

@@ -98,8 +98,10 @@ Exit swarm_command(const Arguments& arguments) {
     if (!budget) return std::unexpected(budget.error());
     options.budget = *budget;
     if (arguments.profile == "default") {
-      options.shares = {
-          {find_profile("brief"), 5}, {find_profile("default"), 4}, {find_profile("steady"), 1}};
+      options.shares = {{find_profile("brief"), 10},
+                        {find_profile("default"), 7},
+                        {find_profile("steady"), 2},
+                        {find_profile("starts"), 1}};
     }
     // New seeds each time: old ones would repeat what they have shown.
     options.first_seed = std::uint64_t{std::random_device()()} << 16;

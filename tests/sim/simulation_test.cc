@@ -25,7 +25,7 @@ std::string what(const SimulationResult& result) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0x36530bbd31bb66f3, 0xed19d9dab90ac749,
+  constexpr std::array<std::uint64_t, 5> kHashes = {0x36530bbd31bb66f3, 0x5c803a52b48eea8c,
                                                     0xa45aaa3f8bd44709, 0xb7269f64307dd458,
                                                     0x43cdb54eeb35e256};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
