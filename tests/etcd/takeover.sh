@@ -194,8 +194,8 @@ force() {
   # The files that guard a start are written again, alone or with the whole directory.
   rm m2/forced "m2/$mark"
   mv m3 moved3
-  for n in 2 3; do await '' test -f "m$n/forced" -a -f "m$n/$mark" -a -f "m$n/member/snap/db"; done
-  await '' test -f moved3/outdated
+  for n in 2 3; do await_log "$n" 'the vanished files are written again'; done
+  await '' find m{2,3}/{forced,"$mark",member/snap/db} moved3/outdated -false
   kill_members 1 2 3
   for n in 1 2 3; do start anchor "$n" --force-new-cluster; done
   await_serving 1 2 3

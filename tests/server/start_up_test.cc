@@ -187,6 +187,8 @@ TEST_F(StartUpTest, CheckFindsRefusalOfStartAndNeitherChangesAFile) {
       all[file.path()] = file.last_write_time();
     return all;
   };
+  options_.http_listen = options_.listen;
+  options_.port = 0;
   become_member();
   std::ofstream(path_of("snapshots/" + storage::unfinished_snapshot_name(start::kCopyStart)))
       .put('x');
