@@ -32,6 +32,9 @@ Processes::Processes(WorldState& state, Transport& transport, RequestDesk& desk)
 void Processes::start(Node& node) {
   if (node.has_process() || !node.disk) return;
   node.started_with_force = node.options.forces && !node.is_copy;
+  // A server that joins has noted the flag while its directory was empty.
+  if (node.disk->image().stable.boot == raft::Boot())
+    node.disk->set_forced(node.started_with_force);
   boot(node, std::nullopt);
 }
 
