@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/raft/types/successor.h"
-#include "sim/world/violation.h"
 
 namespace anchor::sim {
 namespace {
@@ -24,7 +23,6 @@ std::optional<Standing> standing_of(const Node& node) {
 }  // namespace
 
 void ForcedStarts::begin(Node& node, storage::Salvaged data, const start::Options& options) {
-  check(!node.disk->was_forced(), "force-is-needed", node.id.name() + " obeys a leftover flag");
   state_.note(node, "asks whether its cluster still works, for --force-new-cluster");
   const Instant patience_ends =
       node.clock.at(state_.now()) + 4 * state_.setup.raft.election_timeout;

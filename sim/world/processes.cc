@@ -51,6 +51,7 @@ void Processes::boot(Node& node, const std::optional<repair::Mends>& mends) {
   start::Plan plan = start::plan_start(contents, options);
   while (const auto* needed = std::get_if<start::Load>(&plan.next)) {
     if (*needed == start::Load::kSalvaged) {
+      check(!contents.was_forced, "force-is-needed", node.id.name() + " obeys a leftover flag");
       salvaged = node.disk->salvage();
       if (salvaged) contents.salvaged = start::summary_of(*salvaged);
       if (!salvaged) contents.salvaged = salvaged.error();
