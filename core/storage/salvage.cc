@@ -76,12 +76,17 @@ Result<RecoveredMember> recover_intact_part(StoredMember stored, SnapshotFiles& 
   return member;
 }
 
+constexpr const char* kNotCaughtUp = "it has not caught up since it joined";
+
+// A member's incarnation is the index of the entry that has added it.
+bool lacks_own_admission(const raft::Recovered& found) {
+  return found.last_index().value() < found.self.incarnation.value();
+}
+
 // Returns Salvaged::gap for files without damage.
 std::string gap_of_intact(const raft::Recovered& found) {
   if (found.hard_state.log_end_unknown) return "its damaged log was not replaced yet";
-  // A member's incarnation is the index of the entry that has added it.
-  if (found.last_index().value() < found.self.incarnation.value())
-    return "it has not caught up since it joined";
+  if (lacks_own_admission(found)) return kNotCaughtUp;
   if (found.last_index() < found.features.access_index)
     return "it lacks changes of users and roles";
   return {};
@@ -127,7 +132,7 @@ Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots, const Re
         "changes of users and roles are lost, so access control may be off, or revoked credentials "
         "may work: check 'anchorctl auth status' and 'anchorctl user list'");
   }
-  if (damage.empty() && !gap.empty()) damage.push_back(gap);
+  if (!incomplete && !shortened && lacks_own_admission(found)) damage.emplace_back(kNotCaughtUp);
   const raft::Index applied =
       member->stopped_at ? member->stopped_at->previous() : found.last_index();
   return Salvaged{.cluster_id = found.cluster_id,

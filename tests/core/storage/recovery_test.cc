@@ -107,7 +107,7 @@ TEST(Recovery, LogWithoutMembersHasNoConfiguration) {
 }
 
 TEST(Recovery, SalvageKnowsOfEntriesThatNeverArrived) {
-  const auto gap = [](std::uint64_t incarnation, std::uint64_t access_index) {
+  const auto salvaged = [](std::uint64_t incarnation, std::uint64_t access_index) {
     codec::StableState state = state_of(4);
     state.self.incarnation = raft::Incarnation(incarnation);
     StoredMember stored = member_of(state, {record_of(1, 1)});
@@ -115,11 +115,12 @@ TEST(Recovery, SalvageKnowsOfEntriesThatNeverArrived) {
     stored.membership = codec::encode_membership(
         state.cluster_id, raft::founding_configuration({{.id = state.self.id}}));
     sim::VirtualFiles files;
-    return salvage(stored, files).value().gap;
+    return salvage(stored, files).value();
   };
-  EXPECT_EQ(gap(1, 1), "");
-  EXPECT_TRUE(gap(2, 0).contains("not caught up"));
-  EXPECT_TRUE(gap(0, 2).contains("users and roles"));
+  EXPECT_EQ(salvaged(1, 1).gap, "");
+  EXPECT_TRUE(salvaged(2, 0).gap.contains("not caught up"));
+  EXPECT_TRUE(salvaged(0, 2).gap.contains("users and roles"));
+  EXPECT_TRUE(salvaged(2, 2).damage.back().contains("not caught up"));
 }
 
 // --- With snapshots -----------------------------------------------------------------------------
