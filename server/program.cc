@@ -7,7 +7,6 @@
 
 #include <iostream>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -21,6 +20,7 @@
 #include "server/process/signals.h"
 #include "server/process/tui.h"
 #include "server/server.h"
+#include "server/start/start_errors.h"
 #include "server/start/start_up.h"
 
 namespace anchor::server {
@@ -47,10 +47,7 @@ int report_exit(const Exit& exit, const Options& options) {
   // The cause may be one of these files.
   const bool has_files = !options.log_files.empty() && log.open_files(options);
   if (!has_files && log.format() != LogFormat::kJson) return report_exit(exit);
-  std::string_view text = exit.text;
-  text.remove_prefix(text.starts_with("anchor: ") ? 8 : 0);
-  text.remove_suffix(text.ends_with('\n') ? 1 : 0);
-  log.error(text);
+  log.error(message_of(exit));
   return exit.code;
 }
 
@@ -85,6 +82,8 @@ int run_server(Options options, const RunHooks& hooks) {
   }
   for (const std::string& note : options.notes) log.info(note);
   for (const std::string& limit : options.lowered_limits) log.warn(limit);
+  if (begun->failed_commit)
+    log.warn("the last write to raft.db before this start failed: check the disk");
   if (options.as_etcd && options.id != begun->id) {
     log.warn("--name is " + options.id + ", but this member keeps the name " + begun->id);
     options.id = begun->id;

@@ -34,6 +34,7 @@ std::string open_peer_port_warning(const TlsOptions& tls) {
 Server::Server(const Options& options, StartUp start_up, MemoryWatch& memory, Log& log)
     : options_(options),
       id_(start_up.id),
+      member_steps_(std::move(start_up.member_steps)),
       memory_(memory),
       log_(log),
       descriptor_limit_(raise_descriptor_limit()),
@@ -326,7 +327,7 @@ void Server::become_member(ResumeMember member) {
   const bool accepts_hosts = start::summary_of(opened.recovered).accepts_hosts;
   if (const auto fits = tls_.set_accepts_hosts(accepts_hosts); !fits)
     exit_with(log_, kExitUsage, "TLS: " + fits.error().message);
-  prepare_member(member, phase_context());
+  prepare_member(member, member_steps_, phase_context());
   unconfirmed_.emplace(directory_, log_);
   if (opened.recovered.features.access_index != raft::Index() &&
       !options_.tls.authenticates_peers()) {

@@ -68,6 +68,7 @@ class Server {
 
   const Options& options_;
   const std::string id_;
+  const std::vector<start::MemberStep> member_steps_;
   MemoryWatch& memory_;
   Log& log_;
   const std::size_t descriptor_limit_;

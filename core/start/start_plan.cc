@@ -138,11 +138,10 @@ Plan plan_intact(const IntactMember& member, const Options& options) {
     return {.next = Refuse{kStorage, why.error()}};
   }
   if (names_other_id(options, member.id)) return refuse_other_id(options, member.id);
-  return {
-      {kCountStart, kForgetRequests},
-      Resume{},
-      member.id,
-      member.is_unused_copy ? hosts_of_new_cluster(member.feature_level) : member.accepts_hosts};
+  Plan plan{{kCountStart, kForgetRequests}, Resume{}, member.id, member.accepts_hosts};
+  if (member.is_unused_copy) plan.accepts_hosts = hosts_of_new_cluster(member.feature_level);
+  if (!plan.accepts_hosts) plan.steps.push_back(kStoreAcceptsHosts);
+  return plan;
 }
 
 Plan plan_damaged(const DamagedMember& member, const Options& options) {
@@ -325,9 +324,9 @@ std::optional<Plan> plan_etcd_folder(const Contents& contents, const Options& op
   return plan_takeover(*data, marked, options);
 }
 
-}  // namespace
+// --- The order of the decisions -----------------------------------------------------------------
 
-Plan plan_start(const Contents& contents, const Options& options) {
+Plan plan_beginning(const Contents& contents, const Options& options) {
   if (contents.successor) {
     return refuse(
         kIdentity,
@@ -350,6 +349,18 @@ Plan plan_start(const Contents& contents, const Options& options) {
   if (options.force_new_cluster != contents.was_forced)
     plan.steps.insert(plan.steps.begin(), options.force_new_cluster ? kNoteForce : kForgetForce);
   plan.steps.insert(plan.steps.begin(), kLock);
+  return plan;
+}
+
+}  // namespace
+
+Plan plan_start(const Contents& contents, const Options& options) {
+  using enum MemberStep;
+  Plan plan = plan_beginning(contents, options);
+  if (options.forgets_other_histories) plan.member_steps.push_back(kForgetOtherHistories);
+  plan.member_steps.push_back(kRecordForce);
+  if (options.as_etcd || contents.etcd_folder) plan.member_steps.push_back(kKeepEtcdOut);
+  plan.member_steps.push_back(kRecordDamage);
   return plan;
 }
 

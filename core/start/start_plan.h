@@ -26,6 +26,8 @@ struct Options {
   bool as_etcd = false;
   bool force_new_cluster = false;
   bool skip_size_check = false;
+  // --accept-older-copies or --forget-contradiction.
+  bool forgets_other_histories = false;
   std::string first_start_error{};
   std::uint64_t seed = 0;
 };
@@ -45,6 +47,20 @@ enum class Step : std::uint8_t {
   // how the server begins.
   kForgetRequests,
   kStoreJoinToken,
+  // The first start creates the cluster of an unused copy. It stores whether that cluster accepts
+  // hosts, which the certificate decides.
+  kStoreAcceptsHosts,
+};
+
+// A write that needs the member's files, and is done before the member sends a message.
+enum class MemberStep : std::uint8_t {
+  kForgetOtherHistories,
+  // Repeats kNoteForce or kForgetForce: the note may have vanished during a long phase.
+  kRecordForce,
+  // Makes the mark in etcd's folder final. With etcd's command line, creates a missing folder.
+  kKeepEtcdOut,
+  // Adds the damage that the start has found to its history, and sets damaged snapshots aside.
+  kRecordDamage,
 };
 
 // --- What follows the steps ---
@@ -95,6 +111,8 @@ struct Plan {
   raft::ServerId id{};
   // Whether the cluster identifies members by their hosts; nullopt if the certificate decides.
   std::optional<bool> accepts_hosts{};
+  // These follow when `next` has made the server a member.
+  std::vector<MemberStep> member_steps{};
 };
 
 Plan plan_start(const Contents& contents, const Options& options);

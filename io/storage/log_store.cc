@@ -143,7 +143,6 @@ Result<std::optional<OpenedLogStore>> LogStore::open(const DataDirectory& direct
   if (!*loaded) return std::nullopt;
   Result<OpenedLogStore> opened = count_start(directory, **std::move(loaded));
   if (!opened) return std::unexpected(opened.error());
-  opened->failed_commit = database->failed_commit;
   return *std::move(opened);
 }
 

@@ -178,8 +178,6 @@ struct OpenedLogStore {
   std::vector<storage::DamagedSnapshot> damaged_snapshots;
   // Damage that the start has mended from this server's other files; empty if there was none.
   std::string mended{};
-  // The last commit before this start failed (lmdb_check.h). No successful commit is lost.
-  bool failed_commit = false;
 };
 
 }  // namespace anchor::io

@@ -131,6 +131,7 @@ start::Options start_options(const Options& options) {
       .as_etcd = options.as_etcd,
       .force_new_cluster = options.force_new_cluster,
       .skip_size_check = options.skip_size_check,
+      .forgets_other_histories = options.accept_older_copies || options.forget_contradiction,
       .first_start_error = options.first_start_error,
       .seed = fresh_seed()};
   for (const std::string& id : options.founders) chosen.founders.emplace_back(id);

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <span>
+#include <utility>
 
 #include "core/codec/founding_codec.h"
 #include "core/kv/commands/command.h"
@@ -15,7 +16,6 @@ namespace {
 
 // Carries out --accept-older-copies and --forget-contradiction.
 Result<void> forget_other_histories(const Options& options, io::OpenedLogStore& opened, Log& log) {
-  if (!options.accept_older_copies && !options.forget_contradiction) return {};
   raft::Recovered& recovered = opened.recovered;
   recovered.member_records.clear();
   if (options.forget_contradiction) recovered.contradicted = false;
@@ -27,16 +27,7 @@ Result<void> forget_other_histories(const Options& options, io::OpenedLogStore& 
   return opened.store->commit(std::span(&batch, 1));
 }
 
-void log_recovery(const io::OpenedLogStore& opened, RepairHistory& history, Log& log) {
-  const auto& recovered = opened.recovered;
-  Fields fields;
-  fields.add("boot", recovered.boot.value());
-  fields.add("term", recovered.hard_state.term.value());
-  fields.add("entries", recovered.last_index() - recovered.base.index);
-  if (!recovered.snapshots.empty()) {
-    fields.add("snapshot", recovered.snapshots.back().position.index.value());
-  }
-  log.info("member of a cluster", fields);
+void note_damage(const io::OpenedLogStore& opened, RepairHistory& history, Log& log) {
   for (const storage::DamagedSnapshot& damaged : opened.damaged_snapshots) {
     log.warn("a snapshot is damaged; using another one: " + damaged.name + ": " + damaged.reason,
              Fields().add("event", log_event::kDiskDamaged));
@@ -51,9 +42,17 @@ void log_recovery(const io::OpenedLogStore& opened, RepairHistory& history, Log&
         "the snapshot " + opened.damaged_snapshots.front().name + " is damaged";
     if (!history.has(text)) history.add(unix_seconds(), text);
   }
-  if (opened.failed_commit) {
-    log.warn("the last write to raft.db before this start failed: check the disk");
+}
+
+void log_recovery(const raft::Recovered& recovered, Log& log) {
+  Fields fields;
+  fields.add("boot", recovered.boot.value());
+  fields.add("term", recovered.hard_state.term.value());
+  fields.add("entries", recovered.last_index() - recovered.base.index);
+  if (!recovered.snapshots.empty()) {
+    fields.add("snapshot", recovered.snapshots.back().position.index.value());
   }
+  log.info("member of a cluster", fields);
   if (recovered.contradicted) {
     log.error(
         "not serving: before this start, a leader's log contradicted writes that this server has "
@@ -61,6 +60,25 @@ void log_recovery(const io::OpenedLogStore& opened, RepairHistory& history, Log&
             std::string(raft::kContradictionAdvice),
         Fields().add("event", log_event::kHistoryContradicts));
   }
+}
+
+Result<void> carry_out(start::MemberStep step, io::OpenedLogStore& opened,
+                       const PhaseContext& server) {
+  using enum start::MemberStep;
+  switch (step) {
+    case kForgetOtherHistories:
+      return forget_other_histories(server.options, opened, server.log);
+    case kRecordForce:
+      return remember_force(server.options, server.directory);
+    case kKeepEtcdOut:
+      return keep_etcd_out(server.options, server.directory);
+    case kRecordDamage:
+      // After a crash in between, the next start finds the damage again.
+      note_damage(opened, server.history, server.log);
+      io::give_up_damaged_snapshots(server.directory, opened);
+      return {};
+  }
+  std::unreachable();
 }
 
 }  // namespace
@@ -116,15 +134,14 @@ Result<void> remember_force(const Options& options, const io::DataDirectory& dir
   return directory.write_file_durably(io::kForcedFile, {});
 }
 
-void prepare_member(ResumeMember& member, const PhaseContext& server) {
+void prepare_member(ResumeMember& member, std::span<const start::MemberStep> steps,
+                    const PhaseContext& server) {
   io::OpenedLogStore& opened = member.opened;
   Log& log = server.log;
   // Never zero, which stands for an older version without start numbers.
   opened.recovered.start_number = fresh_seed() | 1;
-  exit_unless_stored(log, forget_other_histories(server.options, opened, log));
-  // The note may have vanished during a long phase.
-  exit_unless_stored(log, remember_force(server.options, server.directory));
-  exit_unless_stored(log, keep_etcd_out(server.options, server.directory));
+  for (const start::MemberStep step : steps)
+    exit_unless_stored(log, carry_out(step, opened, server));
   if (server.options.force_new_cluster)
     log.warn("remove --force-new-cluster: it acts again only after a start without it");
   if (const auto ignored = ignored_etcd_folder(server.options)) log.warn(*ignored);
@@ -134,8 +151,7 @@ void prepare_member(ResumeMember& member, const PhaseContext& server) {
         "was not acknowledged; if the disk damaged it instead, its writes are lost",
         Fields().add("event", log_event::kCommitUnconfirmed));
   }
-  log_recovery(opened, server.history, log);
-  io::give_up_damaged_snapshots(server.directory, opened);
+  log_recovery(opened.recovered, log);
 }
 
 }  // namespace anchor::server

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 
 #include "core/base/result.h"
@@ -25,8 +26,9 @@ Result<io::OpenedLogStore> store_joiner(const io::DataDirectory& directory, cons
 // Records whether --force-new-cluster is given. Call before a member's files are created or opened.
 Result<void> remember_force(const Options& options, const io::DataDirectory& directory);
 
-// Stores what must be durable before the member sends a message, and logs what its directory held.
-// Ends the process if that fails.
-void prepare_member(ResumeMember& member, const PhaseContext& server);
+// Carries out the plan's last steps, and logs what the member's directory held. Ends the process if
+// a step fails.
+void prepare_member(ResumeMember& member, std::span<const start::MemberStep> steps,
+                    const PhaseContext& server);
 
 }  // namespace anchor::server

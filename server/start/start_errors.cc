@@ -36,11 +36,15 @@ Exit exit_for(const io::DataDirectoryFailure& failure) {
   return refused_start(kExitStorage, with_advice(std::get<Error>(failure)));
 }
 
-void exit_with(Log& log, const Exit& exit) {
+std::string_view message_of(const Exit& exit) {
   std::string_view text = exit.text;
   if (text.starts_with(kExitPrefix)) text.remove_prefix(kExitPrefix.size());
   if (text.ends_with('\n')) text.remove_suffix(1);
-  exit_with(log, exit.code, text);
+  return text;
+}
+
+void exit_with(Log& log, const Exit& exit) {
+  exit_with(log, exit.code, message_of(exit));
 }
 
 void exit_unless_stored(Log& log, const Result<void>& stored) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "core/base/result.h"
 #include "core/start/start_plan.h"
@@ -18,6 +19,8 @@ Exit refused_start(int code, const std::string& message);
 Exit exit_for(const start::Refuse& refusal);
 Exit exit_for(const io::DataDirectoryFailure& failure);
 
+// Returns the text for the log: without the program's name and the end of the line.
+std::string_view message_of(const Exit& exit);
 [[noreturn]] void exit_with(Log& log, const Exit& exit);
 // Ends the process if a write to the directory has failed.
 void exit_unless_stored(Log& log, const Result<void>& stored);

@@ -37,7 +37,6 @@ Result<void> store_join_token(const io::DataDirectory& directory, const start::P
   return directory.write_file_durably(io::kJoiningFile, token.view());
 }
 
-// The first start creates the cluster of an unused copy, so it decides what identifies members.
 Result<void> store_accepts_hosts(io::OpenedLogStore& opened) {
   raft::Recovered& recovered = opened.recovered;
   raft::Configuration configuration = *recovered.base_configuration;
@@ -62,13 +61,16 @@ class Starter {
       start::Plan plan = start::plan_start(reading_.contents, start_options(options_));
       const bool is_last = !std::holds_alternative<start::PlanAgain>(plan.next);
       // Joining stores the id for good, so an id that the certificate contradicts must fail before.
-      auto certificates = admit_plan(plan, options_);
-      if (!certificates && is_last) return std::unexpected(certificates.error());
+      if (is_last) {
+        auto certificates = admit_plan(plan, options_);
+        if (!certificates) return std::unexpected(certificates.error());
+        certificates_.emplace(*std::move(certificates));
+      }
       for (const start::Step step : plan.steps) {
         if (const auto done = carry_out(step, plan); !done)
           return std::unexpected(exit_for(done.error()));
       }
-      if (is_last) return begin(std::move(plan), *std::move(certificates));
+      if (is_last) return begin(std::move(plan));
     }
   }
 
@@ -98,6 +100,9 @@ class Starter {
         return directory_.remove_file(io::kJoiningFile);
       case kStoreJoinToken:
         return store_join_token(directory_, plan);
+      case kStoreAcceptsHosts:
+        if (!certificates_->accepts_hosts()) return {};
+        return store_accepts_hosts(member_->opened);
     }
     std::unreachable();
   }
@@ -130,21 +135,20 @@ class Starter {
     if (Result<void> written = rewrite_meta_pages(); !written) return written;
     auto opened = io::LogStore::count_start(directory_, *std::move(reading_.member));
     if (!opened) return std::unexpected(opened.error());
-    opened->failed_commit = failed_commit_;
     member_ = ResumeMember{*std::move(opened)};
     return {};
   }
 
   // If the server creates a cluster, its certificates decide what identifies the members.
-  std::expected<StartUp, Exit> begin(start::Plan plan, CertificateFiles certificates) {
+  StartUp begin(start::Plan plan) {
     if (auto* create = std::get_if<start::Create>(&plan.next))
-      create->options.accepts_hosts = certificates.accepts_hosts();
-    if (member_ && !plan.accepts_hosts && certificates.accepts_hosts()) {
-      if (const auto written = store_accepts_hosts(member_->opened); !written)
-        return std::unexpected(exit_for(written.error()));
-    }
-    return StartUp{std::move(directory_), take_beginning(plan), plan.id.name(),
-                   std::move(certificates)};
+      create->options.accepts_hosts = certificates_->accepts_hosts();
+    return {.directory = std::move(directory_),
+            .beginning = take_beginning(plan),
+            .id = plan.id.name(),
+            .certificates = *std::move(certificates_),
+            .member_steps = std::move(plan.member_steps),
+            .failed_commit = failed_commit_};
   }
 
   Beginning take_beginning(const start::Plan& plan) {
@@ -162,6 +166,7 @@ class Starter {
   const Options& options_;
   io::DataDirectory directory_;
   DirectoryReading reading_;
+  std::optional<CertificateFiles> certificates_;  // for the last plan
   std::optional<ResumeMember> member_;
   bool failed_commit_ = false;
 };

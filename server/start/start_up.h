@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "core/start/start_plan.h"
 #include "io/import/etcd_holdings.h"
@@ -43,6 +44,9 @@ struct StartUp {
   // The id in the data directory, or else in the options.
   std::string id;
   CertificateFiles certificates;
+  std::vector<start::MemberStep> member_steps;
+  // The last commit of raft.db had failed, and the plan has completed it.
+  bool failed_commit = false;
 };
 
 // Locks the data directory, and carries out its plan. The error says why the server cannot start.

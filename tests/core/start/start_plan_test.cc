@@ -19,7 +19,7 @@ struct Row {
   std::string plan;
 };
 
-// The server is n1. set_up() gives the meaning of each word.
+// The server is n1. plan_for() gives the meaning of each word.
 // clang-format off
 const std::vector<Row> kTable{
     // Without data
@@ -45,6 +45,7 @@ const std::vector<Row> kTable{
     {"db intact proposal",                   "bad-cluster",     "lock count forget resume"},
     {"db intact",                            "other-id",        "identity: an id never changes"},
     {"db intact",                            "etcd other-id",   "lock count forget resume"},
+    {"db intact unused",                     "",                "lock count forget hosts resume"},
     {"db no-members",                        "",                "storage: list of members"},
     {"db interrupted",                       "",                "lock complete again"},
     {"db unreadable",                        "",                "storage: cannot read"},
@@ -93,6 +94,13 @@ const std::vector<Row> kTable{
     {"folder data restored too-large",       "etcd",            "storage: of memory"},
     {"folder data learner too-large",        "etcd peers",      "take-over"},
 };
+// The steps that follow when the server has become a member.
+const std::vector<Row> kMemberSteps{
+    {"",                                     "",                "force damage"},
+    {"",                                     "etcd",            "force keep-etcd-out damage"},
+    {"folder open-mark db intact",           "",                "force keep-etcd-out damage"},
+    {"db intact",                            "older-copies",    "histories force damage"},
+};
 // clang-format on
 
 const raft::ServerId kId("n1");
@@ -125,6 +133,7 @@ Meanings own_files(Contents& c) {
           {"bad-token", [&] { c.join_token = failure("bad"); }},
           {"no-member", [&] { c.member = NoMember{}; }},
           {"intact", [&] { c.member = IntactMember{kId}; }},
+          {"unused", [&] { std::get<IntactMember>(c.member).is_unused_copy = true; }},
           {"no-members", [&] { c.member = IntactMember{.id = kId, .knows_members = false}; }},
           {"interrupted", [&] { c.member = InterruptedCommit{}; }},
           {"unreadable", [&] { c.member = Error{"cannot read"}; }},
@@ -156,7 +165,9 @@ Meanings etcd_files(Contents& c) {
       {"no-quota", [&] { std::get<EtcdData>(c.etcd_data).quota = kTooSmall; }}};
 }
 
-void set_up(const Row& row, Contents& contents, Options& o) {
+Plan plan_for(const Row& row) {
+  Contents contents;
+  Options o{.self = {kId, "a:1", "a:2"}, .id_given = true, .dir = "dir"};
   Meanings meanings{{"peers", [&] { o.peers = {"b:1"}; }},
                     {"only-self", [&] { o.peers = {"a:1"}; }},
                     {"expect", [&] { o.bootstrap_expect = 2; }},
@@ -165,17 +176,19 @@ void set_up(const Row& row, Contents& contents, Options& o) {
                     {"bad-cluster", [&] { o.first_start_error = "bad cluster"; }},
                     {"etcd", [&] { o.as_etcd = true; }},
                     {"force", [&] { o.as_etcd = o.force_new_cluster = true; }},
+                    {"older-copies", [&] { o.forgets_other_histories = true; }},
                     {"skip", [&] { o.skip_size_check = true; }}};
   meanings.merge(own_files(contents));
   meanings.merge(etcd_files(contents));
   std::istringstream words(std::string(row.directory) + " " + row.options);
   for (std::string word; words >> word;) meanings.at(word)();
+  return plan_start(contents, o);
 }
 
 // A refusal's message is shortened to `part` if it contains that.
 std::string text_of(const Plan& plan, const std::string& part) {
-  constexpr std::array kSteps{"replace", "lock",         "note",  "unnote", "complete",
-                              "mend",    "begin-repair", "count", "forget", "token"};
+  constexpr std::array kSteps{"replace",      "lock",  "note",   "unnote", "complete", "mend",
+                              "begin-repair", "count", "forget", "token",  "hosts"};
   constexpr std::array kNext{"",       "load-", "again",     "resume", "repair",
                              "create", "join",  "take-over", "force"};
   constexpr std::array kLoads{"member", "salvaged", "etcd"};
@@ -194,12 +207,18 @@ std::string text_of(const Plan& plan, const std::string& part) {
 
 TEST(StartPlan, FollowsTheTable) {
   for (const Row& row : kTable) {
-    Contents contents;
-    Options options{.self = {kId, "a:1", "a:2"}, .id_given = true, .dir = "dir"};
-    set_up(row, contents, options);
-    EXPECT_EQ(text_of(plan_start(contents, options), row.plan.substr(row.plan.find(' ') + 1)),
-              row.plan)
+    EXPECT_EQ(text_of(plan_for(row), row.plan.substr(row.plan.find(' ') + 1)), row.plan)
         << row.directory << " | " << row.options;
+  }
+}
+
+TEST(StartPlan, EndsWithTheMembersSteps) {
+  constexpr std::array kNames{"histories ", "force ", "keep-etcd-out ", "damage "};
+  for (const Row& row : kMemberSteps) {
+    std::string text;
+    for (const MemberStep step : plan_for(row).member_steps)
+      text += kNames.at(std::to_underlying(step));
+    EXPECT_EQ(text, row.plan + " ") << row.directory << " | " << row.options;
   }
 }
 
