@@ -54,7 +54,11 @@ const Progress* best_of(const State& state, const Leader& leader, const Qualifie
 bool stores_faster(const State& state, const Progress& progress, Instant stalled_since) {
   const Duration time =
       std::max(progress.acknowledging.last_sample(), progress.acknowledging.peak(state.now));
-  return progress.acknowledged_sent >= stalled_since && 4 * time < state.now - stalled_since;
+  // The stalled write may need several syncs, and wait behind as many. The entry needed one.
+  const Measurements::Link* link = state.measurements.link(progress.peer.id);
+  const Duration sync = time - std::min(time, link != nullptr ? link->round_trip.current() : time);
+  return progress.acknowledged_sent >= stalled_since &&
+         4 * time + DiskWrites::kSyncsOfVote * sync < state.now - stalled_since;
 }
 
 // Requires: this leader's disk is stalled.
