@@ -58,7 +58,10 @@ PeerAdmission::Handlers Server::peer_handlers() {
                               const auto& reply) { phase_->answer_repair(question, reply); },
       .standing = [this] { return phase_->standing(); },
       .members = [this] { return phase_ ? phase_->members() : nullptr; },
-      .outdated = [this](const auto& refusal) { unconfirmed_->refused_as_outdated(refusal); },
+      .outdated =
+          [this](const auto& refusal) {
+            unconfirmed_->refused_as_outdated(node_->raft().state(), refusal);
+          },
       .shuts_down = [this] { return shutdown_.begun(); },
       .accepts_hosts = [this] { return tls_.certificates().accepts_hosts(); }};
 }

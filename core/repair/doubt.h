@@ -17,8 +17,8 @@ inline constexpr Duration kTornCommitGrace = 30s;
 // Finds the entries that an incomplete last commit may have had. A crash may have torn the commit,
 // or the member has acknowledged it and the disk has damaged it later. Both look alike.
 //
-// Why an acknowledged write survives if a holder of the commit's entries answers before the member
-// takes part again:
+// Why an acknowledged write survives if a holder of all the commit's entries answers before the
+// member takes part again:
 //  1. A new term, a truncation and a new feature level go to the database, and not to the
 //     write-ahead file. So the commit only appended, in the member's current term.
 //  2. A leader counts acknowledgements only for entries of its own term. So if the commit has
@@ -30,6 +30,11 @@ inline constexpr Duration kTornCommitGrace = 30s;
 //     start begins with it. The member neither votes nor acknowledges until it is in the log.
 //  5. Entries that the member never had do no harm: the log is still a prefix of some leader's, as
 //     after an ordinary append.
+//
+// If the grace period ends first, each start asks again until the member has caught up. By then the
+// term or the log may have changed. So 5 still holds, but 1 may not, and votes that were given stay
+// valid. If a member knows of the acknowledgement, it refuses the short log (store_known_loss). The
+// next start then lengthens the log or gives it up, so such refusals end.
 class Doubt {
  public:
   // The result of the search.

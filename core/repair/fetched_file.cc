@@ -67,6 +67,12 @@ Result<void> store_fetched(storage::SnapshotFiles& files, const codec::StableSta
   return done ? files.sync_directory() : done;
 }
 
+Result<void> store_known_loss(storage::SnapshotFiles& files, raft::ClusterId cluster_id,
+                              const raft::ServerStart& start) {
+  return store_fetched(files, {cluster_id, start.peer, start.boot, {}},
+                       {.acknowledged = start.last_index.next()});
+}
+
 Result<std::optional<Fetched>> load_fetched(storage::SnapshotFiles& files,
                                             const codec::StableState& state) {
   // The last entry may exceed the size of a commit, and so may the encoding.

@@ -6,6 +6,7 @@
 
 #include "core/base/result.h"
 #include "core/codec/record_codec.h"
+#include "core/raft/types/message.h"
 #include "core/storage/snapshot_files.h"
 
 // Keeps what other members have said about an incomplete last commit (doubt.h) across a crash: they
@@ -33,6 +34,10 @@ struct Fetched {
 // Replaces the file atomically and durably.
 Result<void> store_fetched(storage::SnapshotFiles& files, const codec::StableState& state,
                            const Fetched& fetched);
+// Tells the next start that the log with which this process has started lacks an entry that it had
+// acknowledged. The file has no entries, so it holds even if the log has changed since.
+Result<void> store_known_loss(storage::SnapshotFiles& files, raft::ClusterId cluster_id,
+                              const raft::ServerStart& start);
 // Returns nullopt if the file is missing, damaged, or of another member or boot.
 Result<std::optional<Fetched>> load_fetched(storage::SnapshotFiles& files,
                                             const codec::StableState& state);

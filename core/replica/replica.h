@@ -52,6 +52,11 @@ class Replica {
   // Returns the maximum age of the data at the last step: the state includes everything committed
   // longer ago than this age. Returns nullopt if the age is unknown.
   std::optional<Duration> data_age() const { return reads_.data_age(state_.now); }
+  // Returns whether this process has caught up with a leader, and its disk has all commits it
+  // knows.
+  bool has_stored_leaders_commits() const {
+    return data_age() && raft().log().durable_index() >= raft().commit_index();
+  }
   // Returns the number of clients' requests that were accepted and not answered yet.
   std::size_t waiting_requests() const { return requests_.waiting(); }
   // Returns whether this replica's state is right, as far as is known. While it may be wrong,

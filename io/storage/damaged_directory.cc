@@ -130,7 +130,8 @@ Result<OpenedLogStore> DamagedDirectory::finish(const DataDirectory& directory) 
   } else {
     const auto& [mends, doubt] = std::get<repair::Mended>(outcome);
     opening.mends = mends;
-    if (doubt && doubt->timed_out) {
+    // A single server's next start must report the commit if this one fails before it does.
+    if (doubt && (doubt->timed_out || repair_->damage().alone())) {
       if (const auto noted = directory.write_file_durably(kUnconfirmedCommitFile, {}); !noted)
         return std::unexpected(noted.error());
     }

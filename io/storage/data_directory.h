@@ -22,10 +22,9 @@ inline constexpr std::string_view kFoundingFile = "founding";
 inline constexpr std::string_view kJoiningFile = "joining";
 // Exists while the member's last start had --force-new-cluster.
 inline constexpr std::string_view kForcedFile = "forced";
-// The grace period has ended the doubt about a last commit, and the member has not caught up since.
+// The member has dropped a last commit without the answers of all others, and has not caught up
+// since. Each start doubts that commit again.
 inline constexpr std::string_view kUnconfirmedCommitFile = "commit-unconfirmed";
-// Another member has then refused it as outdated, so the next start doubts that commit again.
-inline constexpr std::string_view kDoubtedCommitFile = "commit-doubted";
 // The directory was moved away under its server. The file has the path at which the server went on.
 inline constexpr std::string_view kOutdatedFile = "outdated";
 

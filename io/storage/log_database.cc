@@ -279,7 +279,8 @@ Result<std::optional<WriteAheadFile::Move>> read_write_ahead(const fs::path& dir
   if (!contents) return std::unexpected(contents.error());
   stored.write_ahead_damage = contents->damage;
   stored.only_gaps = contents->only_gaps;
-  stored.last_commit_torn = contents->last_commit_torn || has_entry(directory, kDoubtedCommitFile);
+  stored.last_commit_torn =
+      contents->last_commit_torn || has_entry(directory, kUnconfirmedCommitFile);
   if (!note || note->file_bytes == 0) return std::nullopt;
 
   const wal::Changes changes = wal::changes_of(contents->items);

@@ -222,7 +222,6 @@ Result<OpenedLogStore> LogStore::count_start(const DataDirectory& directory, Loa
                                                *std::move(file), *std::move(copy), obsolete,
                                                member.raft));
   Result<void> renewed = WriteAheadFile::remove(directory.path());
-  if (renewed) renewed = directory.remove_file(kDoubtedCommitFile);
   if (renewed) renewed = repair::remove_fetched(*snapshots);
   if (renewed) renewed = store->fit_write_ahead_file();
   if (!renewed) return std::unexpected(renewed.error());

@@ -79,8 +79,6 @@ Result<StoppedMember> StoppedMember::open_locked(const std::string& directory) {
   SnapshotFiles snapshots = SnapshotFiles::for_reading(directory);
   if (const auto added = repair::add_fetched(*stored, snapshots); !added)
     return std::unexpected(added.error());
-  if (has_entry(directory, kDoubtedCommitFile))
-    stored->write_ahead_damage = "another member has refused this directory as outdated";
   return StoppedMember{std::nullopt, *std::move(stored), std::move(snapshots)};
 }
 

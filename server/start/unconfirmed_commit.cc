@@ -1,21 +1,28 @@
 #include "server/start/unconfirmed_commit.h"
 
+#include "core/repair/fetched_file.h"
+#include "io/storage/disk_snapshot_files.h"
 #include "server/start/start_errors.h"
 
 namespace anchor::server {
 
 void UnconfirmedCommit::follow(const Replica& replica) {
-  if (!is_noted_) return;
-  const raft::Raft& raft = replica.raft();
-  if (replica.data_age() && raft.log().durable_index() >= raft.commit_index() &&
-      directory_.is_at_its_path())
+  if (!is_noted_ || !directory_.is_at_its_path()) return;
+  if (replica.has_stored_leaders_commits()) {
     is_noted_ = !directory_.remove_file(io::kUnconfirmedCommitFile);
+  } else if (!io::has_entry(directory_.path(), io::kUnconfirmedCommitFile)) {
+    // The file has vanished. After an error, the next call tries again.
+    static_cast<void>(directory_.write_file_durably(io::kUnconfirmedCommitFile, {}));
+  }
 }
 
-void UnconfirmedCommit::refused_as_outdated(const std::string& refusal) const {
+void UnconfirmedCommit::refused_as_outdated(const raft::State& state,
+                                            const std::string& refusal) const {
   if (!at_start_ || !directory_.is_at_its_path()) return;
-  exit_unless_stored(log_, directory_.write_file_durably(io::kDoubtedCommitFile, {}));
-  exit_unless_stored(log_, directory_.remove_file(io::kUnconfirmedCommitFile));
+  exit_unless_stored(log_, directory_.write_file_durably(io::kUnconfirmedCommitFile, {}));
+  auto files = io::SnapshotFiles::open(directory_.path());
+  exit_unless_stored(log_, files ? repair::store_known_loss(*files, state.cluster_id, state.start)
+                                 : std::unexpected(files.error()));
   exit_with(log_, kExitFailed,
             refusal +
                 ". This server has dropped an incomplete last commit earlier. Start it again: it "

@@ -10,8 +10,7 @@ namespace anchor::server {
 
 // Follows a member that has started without all answers about an incomplete last commit. A silent
 // member may know that the commit was acknowledged, and will take the directory for an older copy.
-// The next start then asks about the commit again. That can only lengthen the log by
-// entries of a leader; it cannot undo the votes that the member has given meanwhile.
+// core/repair/doubt.h says what the next start does then.
 class UnconfirmedCommit {
  public:
   // Both must outlive this object.
@@ -22,7 +21,7 @@ class UnconfirmedCommit {
   void follow(const Replica& replica);
   // Call when a member refuses this one for its short log. Ends the process if the commit may
   // explain that.
-  void refused_as_outdated(const std::string& refusal) const;
+  void refused_as_outdated(const raft::State& state, const std::string& refusal) const;
 
  private:
   const io::DataDirectory& directory_;

@@ -53,6 +53,13 @@ void RepairChecks::repairing(const Node& node) {
   doubt = {.began = node.clock.at(world_.now()), .given = doubt.given};
   for (raft::Index index = end->next(); index <= image.last_record(); ++index)
     doubt.lost.push_back({index, *image.term_at(index)});
+  if (!doubt.lost.empty()) return;
+  // An earlier start has dropped a commit. This one must find it, unless term or log have changed.
+  for (const Dropped& each : dropped_) {
+    if (each.by != node.id || each.term != image.stable.hard_state.term) continue;
+    if (each.entry.index <= *end && !image.holds(each.entry)) break;
+    if (each.entry.index == end->next() + doubt.lost.size()) doubt.lost.push_back(each.entry);
+  }
 }
 
 void RepairChecks::asked_for_repair(const Node& node, const Node* asked,

@@ -146,6 +146,9 @@ class Disk {
   // Whether the last start had --force-new-cluster.
   bool was_forced() const { return was_forced_; }
   void set_forced(bool forced) { was_forced_ = forced; }
+  // Stands for the file commit-unconfirmed, with which a start doubts the end of its log again.
+  bool is_unconfirmed() const { return is_unconfirmed_; }
+  void set_unconfirmed(bool unconfirmed) { is_unconfirmed_ = unconfirmed; }
   // Returns the last entry of damaged commits that starts have gone without, until a start has a
   // log as long; else zero.
   raft::Index dropped() const { return dropped_; }
@@ -184,6 +187,7 @@ class Disk {
   std::optional<Newest> before_last_commit_;
   raft::Index dropped_;
   bool was_forced_ = false;
+  bool is_unconfirmed_ = false;
   Bytes foreign_state_;  // of a swapped database
   // Obsolete records up to this index are being removed.
   raft::Index compact_to_;

@@ -35,6 +35,9 @@ void Processes::start(Node& node) {
   // A server that joins has noted the flag while its directory was empty.
   if (node.disk->image().stable.boot == raft::Boot())
     node.disk->set_forced(node.started_with_force);
+  const Decay doubt{Decay::Part::kTornCommit};
+  if (node.disk->is_unconfirmed() && node.disk->can_rot(doubt))
+    node.disk->rot(doubt, node.disk->image());
   boot(node, std::nullopt);
 }
 
@@ -128,8 +131,9 @@ void Processes::take_refusal(Node& node, const raft::Peer& refusing) {
     if (!node.replica->raft().must_stop(refusing)) return state_.give(node, RefusedAsOutdated{});
     state_.note(node, "learns that it had acknowledged the commit that it has dropped");
     stop(node);
-    const Decay doubt{Decay::Part::kTornCommit};
-    if (node.disk->can_rot(doubt)) node.disk->rot(doubt, node.disk->image());
+    node.disk->set_unconfirmed(true);
+    ANCHOR_ASSERT(repair::store_known_loss(node.disk->snapshots().files(), kClusterId, *node.start)
+                      .has_value());
     start(node);
   });
 }
@@ -166,6 +170,7 @@ void Processes::stop(Node& node, const Crash& how) {
   if (!node.has_process()) return;
   state_.note(node, how.power_lost ? "loses power" : "crashes");
   const bool was_up = node.up();
+  if (was_up && node.replica->has_stored_leaders_commits()) node.disk->set_unconfirmed(false);
   node.repair.reset();
   node.forcing.reset();
   node.disk->crash(how.surviving, how.power_lost, [&](std::uint64_t bound) {

@@ -95,6 +95,7 @@ void Repairs::finish(Node& node) {
     state_.count(FaultCounts::kLogsMended);
     state_.note(
         node, mended->doubt ? repair::describe(*mended->doubt) : "has filled the holes in its log");
+    if (mended->doubt && mended->doubt->timed_out) node.disk->set_unconfirmed(true);
     boot_(node, mended->mends);
   } else if (const auto* shortened = std::get_if<repair::Shortened>(&outcome)) {
     state_.count(FaultCounts::kLogsShortened);

@@ -64,7 +64,7 @@ TEST(LastCommit, FetchedWriteSurvivesSecondCrash) {
   lost.holder.kill();
   lost.damaged.kill();
   EXPECT_TRUE(contents_of_file(directory + "/raft.wal") == log);
-  EXPECT_TRUE(cli::run_cli({"log", directory}).out.contains("last"));
+  EXPECT_TRUE(cli::run_cli({"export", "--from", directory}).out.contains("<acknowledged>"));
   lost.damaged.start({"--torn-commit-grace", "1s"});
   lost.lagging.start();
   ASSERT_TRUE(cluster.wait_until_ready()) << lost.damaged.output();
@@ -86,9 +86,34 @@ TEST(LastCommit, ServerAsksAgainIfDroppedCommitWasAcknowledged) {
   ASSERT_TRUE(damaged.logs("member of a cluster", earlier)) << damaged.output();
   for (Node* other : cluster.others(damaged)) other->start();
   EXPECT_EQ(damaged.wait(), Ended{.exit_code = 1}) << damaged.output();
-  damaged.start();
+  // The loss is certain now, so the grace period does not end the wait.
+  for (Node* other : cluster.others(damaged)) other->kill();
+  damaged.start({"--torn-commit-grace", "1s"});
+  ASSERT_TRUE(status_has(damaged, "it was acknowledged")) << damaged.output();
+  for (Node* other : cluster.others(damaged)) other->start();
   ASSERT_TRUE(cluster.wait_until_ready()) << damaged.output();
   EXPECT_EQ(damaged.get("/kv/last").value().body, "<acknowledged>");
+}
+
+TEST(LastCommit, EachStartAsksUntilServerHasCaughtUp) {
+  Cluster cluster;
+  ASSERT_TRUE(cluster.start());
+  const LostCommit lost(cluster, "<acknowledged>");
+  const std::string note = lost.damaged.data_directory() + "/commit-unconfirmed";
+  const std::size_t earlier = lost.damaged.output().size();
+  lost.damaged.start({"--torn-commit-grace", "1s"});
+  ASSERT_TRUE(lost.damaged.logs("member of a cluster", earlier)) << lost.damaged.output();
+  ASSERT_TRUE(lost.damaged.get("/status"));
+  ASSERT_TRUE(std::filesystem::remove(note));
+  ASSERT_TRUE(eventually([&] { return std::filesystem::exists(note); }));
+  lost.damaged.kill();
+  lost.lagging.start();
+  lost.damaged.start();
+  ASSERT_TRUE(status_has(lost.damaged, "or for " + lost.holder.id() + ", which may have"));
+  lost.holder.start();
+  ASSERT_TRUE(cluster.wait_until_ready()) << lost.damaged.output();
+  EXPECT_EQ(lost.lagging.get("/kv/last").value().body, "<acknowledged>");
+  EXPECT_TRUE(eventually([&] { return !std::filesystem::exists(note); }));
 }
 
 TEST(LastCommit, SingleServerSaysThatItDropsTheCommit) {

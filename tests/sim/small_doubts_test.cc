@@ -52,7 +52,7 @@ std::vector<std::string> all_histories() {
 }
 
 // Returns whether a quorum must end up with the write: its holders, and the damaged servers that
-// have run beside one before their grace period ended.
+// have run beside one within the grace period of any start.
 bool must_survive(const Case& given, const std::string& history) {
   std::set<char> holders;
   for (const char server : {'1', '2', '3'}) {
@@ -60,12 +60,10 @@ bool must_survive(const Case& given, const std::string& history) {
   }
   std::string running;
   std::string waiting;
-  std::string timed_out;
   for (const char event : history) {
     if (event == '/') running.clear();
-    if (event == '-') timed_out += waiting;
     if (event == '/' || event == '-') waiting.clear();
-    if (given.damaged.contains(event) && !timed_out.contains(event)) waiting += event;
+    if (given.damaged.contains(event)) waiting += event;
     running += event;
     if (std::ranges::any_of(running, [&](char each) { return holders.contains(each); }))
       holders.insert(waiting.begin(), waiting.end());
