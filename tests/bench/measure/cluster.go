@@ -192,6 +192,17 @@ func settle(servers []*server, limit time.Duration) (revision int64) {
 // all writes and has answered a linearizable read, and its peaks in that time.
 func (c *cluster) timeRestart(s *server, limit time.Duration) figures {
 	c.tell("kill", s.number)
+	return c.timeStart(s, limit)
+}
+
+// Does the same, but the page cache has none of the server's files.
+func (c *cluster) timeColdRestart(s *server, limit time.Duration) figures {
+	c.tell("kill", s.number)
+	s.dropCachedFiles()
+	return c.timeStart(s, limit)
+}
+
+func (c *cluster) timeStart(s *server, limit time.Duration) figures {
 	revision := settle(c.others(s), limit)
 	began := time.Now()
 	c.startServer(s)

@@ -17,6 +17,8 @@ Replays the writes of a Kubernetes control plane on anchor and on etcd.
 
 --copies N            copies of the recording to write (default: as many as make 1.6 GB of values,
                       but at most 1000)
+--encrypted           encrypt each value, as an API server with encryption at rest does
+--rate N              writes a second (default: as many as possible)
 --systems NAME,...    anchor, etcd (default: both)
 --also DIRECTORY,...  further columns, for the anchor and anchorctl in these directories
 --deployments N       size of the control plane that is recorded without RECORDING (default: 160)
@@ -39,17 +41,21 @@ in each key, and other digits in each UID and digest; names and times repeat. Ke
 the form /registry/TYPE/NAME move to /other/.
 
 Each write is a transaction that compares mod_revision, and the "leased" writes of a copy share a
-lease. A fifth connection watches each type, with previous values. After every 40,000 writes, the
-history is compacted to the revision of 40,000 writes before. The rows are:
+lease. A connection to the leader watches each type, with previous values. After every 40,000
+writes, the history is compacted to the revision of 40,000 writes before. The rows are:
 - Rate and CPU time: from the first write until the watches have delivered the last.
 - Memory and disk space: the leader's peaks during the writes and the list. The kernel knows the
   peak of resident memory. Anonymous memory and allocated blocks are sampled every 50 ms.
 - Bytes that reach the device: the block device's own counter, from a sync before the writes to a
   sync after them, divided by the bytes of the values and by three. The counter includes all other
   programs, so the machine should be idle.
+- The busiest thread: of the leader. Its time bounds the rate on a machine with many cores. That for
+  a write includes the write's event. That for an event is from 8 watches that repeat the last
+  10,000 revisions.
 - Listing: all keys, in pages of 10,000. Each value and revision is verified.
-- Restart: the leader is killed after the list. When the other servers are idle, it is started,
-  with its files still in the page cache. The time runs until it has applied all writes and has
+- Restart: the mean of four moments, after 70, 80, 90 and 100 % of the copies. The writes pause, and
+  a follower is killed. When the other servers are idle, it is started: first with its files still in
+  the page cache, and then again without. The time runs until it has applied all writes and has
   answered a linearizable read.`
 
 var kubernetesTable = []line{
@@ -59,8 +65,13 @@ var kubernetesTable = []line{
 	{"peak anonymous memory", "{anonymous MiB}"},
 	{"peak disk space", "{disk MiB}"},
 	{"bytes that reach the device, for each byte and server", "{amplification}"},
-	{"restart after `kill -9`", "{restart.seconds s}"},
+	{"restart after `kill -9`, warm", "{warm s}"},
+	{"restart after `kill -9`, cold", "{cold s}"},
 	{"listing everything", "{list s}"},
+	{"the main thread's time for a write", "{write.main us}"},
+	{"the busiest thread's time for a write", "{write.busiest us}"},
+	{"the busiest thread's time for a listed key", "{listed.busiest us}"},
+	{"the busiest thread's time for an event", "{event.busiest us}"},
 }
 
 // Maximum time for a restart, and for the watches to catch up.
@@ -70,7 +81,8 @@ func kubernetes() measurement {
 	return measurement{
 		help: kubernetesHelp,
 		options: options{"copies": {"", positive}, "systems": {"anchor,etcd", systemList},
-			"also": {"", "[^,]+(,[^,]+)*"}, "deployments": {"160", positive}},
+			"also": {"", "[^,]+(,[^,]+)*"}, "deployments": {"160", positive},
+			"encrypted": {}, "rate": {"", positive}},
 		operands: "[^-].*", run: compareReplays, part: replayOnCluster,
 	}
 }
@@ -166,12 +178,13 @@ func replayOnCluster(c *cluster) {
 	leader := c.leader()
 	progress("%s: replay; the leader is process %d", title, leader.pid)
 	peaks := samplePeaks([]*server{leader}, 50*time.Millisecond, (*server).resources)
-	load := newReplay(writes, copies, c.addresses())
+	load := newReplay(writes, copies, leader.address)
+	load.encrypts = c.has("encrypted", "yes")
 
 	before := leader.bytesWrittenToDevice()
-	meter := startMeter(c.servers...)
-	load.run()
-	report(title, meter(copies*len(writes)))
+	threadMeter := startThreadMeter(leader)
+	report(title, replayWithRestarts(c, load, len(writes), c.others(leader)[0]))
+	report(title, figures{}.add("write.", threadMeter(copies*len(writes))))
 	written := (leader.bytesWrittenToDevice() - before) / float64(len(c.servers))
 	report(title, figures{"amplification": written / float64(copies*writes.valueBytes())})
 	if math.IsNaN(written) {
@@ -182,14 +195,33 @@ func replayOnCluster(c *cluster) {
 	}
 
 	expected := load.expected()
-	began := time.Now()
+	began, keys, threadMeter := time.Now(), len(expected), startThreadMeter(leader)
 	dataBytes := load.listAndVerify(expected)
 	report(title, figures{"list": time.Since(began).Seconds()}.add("", peaks()))
+	report(title, figures{}.add("listed.", threadMeter(keys)))
+	threadMeter = startThreadMeter(leader)
+	report(title, figures{}.add("event.", threadMeter(load.repeatEvents())))
 	note("The writes leave %d MB of keys and values.", dataBytes/1e6)
-	disconnect(load.connections)
+	load.reader.Close()
 	if c.leader() != leader {
 		note("**The leader of %s has changed.** The figures are those of the first leader.", title)
 	}
-	progress("%s: restart", title)
-	report(title, figures{}.add("restart.", c.timeRestart(leader, waitLimit)))
+}
+
+// Returns the rate and CPU time of the writes, and the mean times of the victim's restarts.
+func replayWithRestarts(c *cluster, load *replay, writesPerCopy int, victim *server) figures {
+	percents, copies := []int{70, 80, 90, 100}, c.number("copies")
+	var seconds, used, warm, cold float64
+	done := 0
+	for _, percent := range percents {
+		end, meter := (copies*percent+50)/100, startMeter(c.servers...)
+		load.run(c.addresses(), done, end, float64(c.number("rate")))
+		f := meter(1)
+		done, seconds, used = end, seconds+f.number("seconds"), used+f.number("cpu")
+		warm += c.timeRestart(victim, waitLimit).number("seconds")
+		cold += c.timeColdRestart(victim, waitLimit).number("seconds")
+	}
+	count, moments := float64(copies*writesPerCopy), float64(len(percents))
+	return figures{"rate": count / seconds, "cpu": used / count,
+		"warm": warm / moments, "cold": cold / moments}
 }

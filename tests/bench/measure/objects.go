@@ -17,6 +17,7 @@ Compares anchor with etcd under the load of a large Kubernetes cluster.
 
 --only PART,...       updates, restart, join, fill (default: all)
 --systems NAME,...    anchor, etcd (default: both)
+--also DIRECTORY      also measure the anchor and anchorctl in this directory, and print the ratios
 --megabytes N,...     sizes of the data (default: 200,2000)
 --fill-megabytes N    size of the data in the part "fill" (default: 10000)
 --seconds N           measure updates for exactly this time (default: for 30 seconds, and until
@@ -36,8 +37,9 @@ The parts are:
   anchor, the bytes written are counted from the end of one snapshot to the end of the last.
 - restart: a server is killed during updates. For anchor, this happens when the server has nearly
   saved a snapshot, so that its log is the longest; for etcd, at an arbitrary moment. When the
-  other servers are idle, the server is started, with its files still in the page cache. The time
-  runs until it has applied all writes and has answered a linearizable read.
+  other servers are idle, the server is started: first with its files still in the page cache, and
+  then again without. The time runs until it has applied all writes and has answered a linearizable
+  read.
 - join: a fourth server joins anchor while updates are due at half of the measured rate. A latency
   begins when the update was due.
 - fill: the clients create objects on a single anchor server.
@@ -51,9 +53,11 @@ var objectsTable = []line{
 	{"CPU time of the three servers for an update", pair("cpu us")},
 	{"bytes written by a server for each byte of an update", pair("amplification")},
 	{"peak of anchor's data and history", "{state MiB}"},
+	{"peak resident memory", pair("resident MiB")},
 	{"peak anonymous memory", pair("anonymous MiB")},
 	{"peak disk space", pair("disk MiB")},
-	{"restart after `kill -9`", pair("restart.seconds s")},
+	{"restart after `kill -9`, warm", pair("restart.seconds s")},
+	{"restart after `kill -9`, cold", pair("cold.seconds s")},
 	{"peak anonymous memory in the restart", pair("restart.anonymous MiB")},
 }
 
@@ -79,7 +83,7 @@ func objects() measurement {
 		options: options{"only": {"updates,restart,join,fill", part + "(," + part + ")*"},
 			"systems": {"anchor,etcd", systemList}, "fill-megabytes": {"10000", positive},
 			"megabytes": {"200,2000", positive + "(," + positive + ")*"},
-			"seconds":   {"", positive}, "limit": {"300", positive}},
+			"seconds":   {"", positive}, "limit": {"300", positive}, "also": {"", ".+"}},
 		run: compareObjects, part: measureObjects,
 	}
 }
@@ -92,7 +96,7 @@ func compareObjects(r *run) {
 		for _, step := range steps {
 			r.Options["only"] += choose(contains(selected, step), step+",", "")
 		}
-		if r.Options["only"] == "" || !r.has("systems", system) {
+		if r.Options["only"] == "" || !r.has("systems", system) && !r.has("also", system) {
 			return nil
 		}
 		return find(r.measure(r.on(system)), size)
@@ -110,6 +114,11 @@ func compareObjects(r *run) {
 				choose(last && system == "anchor", "join", ""))
 		}
 		columns = append(columns, titled(compared(of["anchor"], of["etcd"]), size))
+		if other := r.Options["also"]; other != "" {
+			f := measure(other, size, "updates", choose(last, "restart", ""), choose(last, "join", ""))
+			columns = append(columns, figures{}.add("", f).add("", figures{"title": other}),
+				ratios(of["anchor"], f).add("", figures{"title": "ratio", "unitless": true}))
+		}
 	}
 	size := r.Options["fill-megabytes"]
 	filled := titled(figures{}.add("", measure("anchor", size, "fill")), size)
@@ -146,6 +155,7 @@ func measureObjects(c *cluster) {
 		victim := c.servers[0]
 		step("crash", func() (f figures) { victim, f = crash(s, limit); return f })
 		step("restart", func() figures { return c.timeRestart(victim, limit) })
+		step("cold", func() figures { return c.timeColdRestart(victim, limit) })
 		if c.System == "anchor" {
 			step("reload", func() figures { return reload(c, victim, limit) })
 		}

@@ -3,6 +3,8 @@ package main
 import (
 	"bytes"
 	"context"
+	"crypto/aes"
+	"crypto/cipher"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -38,14 +40,16 @@ type client struct {
 	connection *clientv3.Client
 	writes     []write
 	stored     map[string]stored
+	cipher     cipher.Stream
 }
 
 // A replay writes copies of a recording as kube-apiserver does, and watches them.
 type replay struct {
-	connections   []*clientv3.Client // the last one is for the watches
+	reader        *clientv3.Client // for the watches and the list
 	clients       [clientCount]client
 	leases        []clientv3.LeaseID // one for each copy
 	substitutions []*substitution    // likewise
+	encrypts      bool
 
 	written        atomic.Int64
 	changes        atomic.Int64 // the writes, without deletes of absent keys
@@ -55,12 +59,14 @@ type replay struct {
 }
 
 // Connects, grants the leases and starts the watches.
-func newReplay(writes recording, copies int, endpoints []string) *replay {
-	r := &replay{connections: connect(connectionCount+1, endpoints)}
+func newReplay(writes recording, copies int, reader string) *replay {
+	r := &replay{reader: connect(1, []string{reader})[0]}
 	for i := range r.clients {
-		r.clients[i] = client{r.connections[i%connectionCount], nil, map[string]stored{}}
+		key := [aes.BlockSize]byte{byte(i)}
+		r.clients[i] = client{nil, nil, map[string]stored{},
+			cipher.NewCTR(must(aes.NewCipher(key[:])), key[:])}
 	}
-	watcher, watched := r.connections[connectionCount], map[string]bool{}
+	watcher, watched := r.reader, map[string]bool{}
 	for _, w := range writes {
 		owner := &r.clients[crc32.ChecksumIEEE([]byte(w.prefix+w.name))%clientCount]
 		owner.writes = append(owner.writes, w)
@@ -122,12 +128,18 @@ func (r *replay) request(what string, attempt func(context.Context) error) {
 	}
 }
 
-// Sends all writes, and returns when the watches have delivered them.
-func (r *replay) run() {
+// Sends the copies from `first` to before `end`, at a rate as for `pace`. Returns when the watches
+// have delivered them.
+func (r *replay) run(endpoints []string, first, end int, rate float64) {
+	connections := connect(connectionCount, endpoints)
+	defer disconnect(connections)
+	awaitTurn := pace(rate)
 	inParallel(clientCount, func(i int) {
 		c := &r.clients[i]
-		for copyNumber := range r.leases {
+		c.connection = connections[i%connectionCount]
+		for copyNumber := first; copyNumber < end; copyNumber++ {
 			for _, w := range c.writes {
+				awaitTurn()
 				revision := r.send(c, w, copyNumber)
 				if r.written.Add(1)%writesPerCompaction == 0 {
 					to := r.nextCompaction.Swap(revision)
@@ -146,6 +158,9 @@ func (r *replay) run() {
 // Sends one write in a transaction that compares mod_revision. Returns the store's revision.
 func (r *replay) send(c *client, w write, copyNumber int) (revision int64) {
 	key, value := w.keyInCopy(copyNumber), w.valueWith(r.substitutions[copyNumber])
+	if r.encrypts {
+		c.cipher.XORKeyStream(value, value)
+	}
 	before, deletes := c.stored[key], w.verb == "delete"
 	lease := choose(w.verb == "leased", r.leases[copyNumber], clientv3.NoLease)
 	change := choose(deletes,
@@ -184,6 +199,26 @@ func (r *replay) send(c *client, w write, copyNumber int) (revision int64) {
 	return revision
 }
 
+// Lets several watches deliver the last revisions again. Returns the number of their events.
+func (r *replay) repeatEvents() int {
+	const watches, revisions = 8, 10000
+	last := must(r.reader.Get(context.Background(), "absent")).Header.Revision
+	first := larger(last-revisions+1, 2)
+	inParallel(choose(first <= last, watches, 0), func(int) {
+		ctx, cancel := context.WithTimeout(context.Background(), waitLimit)
+		defer cancel()
+		for reply := range r.reader.Watch(ctx, "/",
+			clientv3.WithPrefix(), clientv3.WithPrevKV(), clientv3.WithRev(first)) {
+			check(reply.Err())
+			if n := len(reply.Events); n > 0 && reply.Events[n-1].Kv.ModRevision == last {
+				return
+			}
+		}
+		fail("a watch has not reached revision %d", last)
+	})
+	return watches * int(last-first+1)
+}
+
 // Returns what the clients have left in the store.
 func (r *replay) expected() map[string]stored {
 	all := map[string]stored{}
@@ -201,7 +236,7 @@ func (r *replay) listAndVerify(expected map[string]stored) (dataBytes int) {
 	for start := "\x00"; start != ""; {
 		var page *clientv3.GetResponse
 		r.request("listing", func(ctx context.Context) (err error) {
-			page, err = r.clients[0].connection.Get(ctx, start,
+			page, err = r.reader.Get(ctx, start,
 				clientv3.WithFromKey(), clientv3.WithLimit(keysPerPage))
 			return err
 		})

@@ -79,6 +79,39 @@ func startMeter(servers ...*server) func(operations int) figures {
 	}
 }
 
+// Starts to measure. The result returns the CPU time for each operation of the main thread and of
+// the busiest one. Threads that have ended meanwhile count together as one.
+func startThreadMeter(s *server) func(operations int) figures {
+	alone := &cluster{servers: []*server{s}}
+	before, usedBefore := threads(alone, s), cpuTime(s)
+	return func(operations int) figures {
+		f, count, ofEnded := figures{}, float64(operations), cpuTime(s)-usedBefore
+		for id, t := range threads(alone, s) {
+			used := t.seconds - before[id].seconds
+			ofEnded -= used
+			f.raise("busiest", used/count)
+			if t.name == "loop" {
+				f["main"] = used / count
+			}
+		}
+		f.raise("busiest", ofEnded/count)
+		return f
+	}
+}
+
+// Removes the files of a stopped server from the page cache.
+func (s *server) dropCachedFiles() {
+	check(filepath.Walk(s.directory, func(path string, info fs.FileInfo, err error) error {
+		if err != nil || !info.Mode().IsRegular() {
+			return err
+		}
+		file := must(os.Open(path))
+		defer file.Close()
+		check(file.Sync())
+		return unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED)
+	}))
+}
+
 // Returns the size of a file or of the files in a directory, and the bytes allocated to them.
 func sizeOnDisk(path string) (size, allocated float64) {
 	// Files may disappear during the walk, so errors are ignored.
