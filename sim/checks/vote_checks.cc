@@ -17,6 +17,7 @@ bool led_meanwhile(std::span<const Input> inputs, const raft::Peer& candidate) {
     const auto* received = std::get_if<PeerMessage>(&input);
     return received != nullptr && received->message.from == candidate &&
            (std::holds_alternative<raft::AppendEntries>(received->message.body) ||
+            std::holds_alternative<raft::Heartbeat>(received->message.body) ||
             std::holds_alternative<raft::InstallSnapshot>(received->message.body));
   });
 }
