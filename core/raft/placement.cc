@@ -54,11 +54,7 @@ const Progress* best_of(const State& state, const Leader& leader, const Qualifie
 bool stores_faster(const State& state, const Progress& progress, Instant stalled_since) {
   const Duration time =
       std::max(progress.acknowledging.last_sample(), progress.acknowledging.peak(state.now));
-  // The stalled write may need several syncs, and wait behind as many. The entry needed one.
-  const Measurements::Link* link = state.measurements.link(progress.peer.id);
-  const Duration sync = time - std::min(time, link != nullptr ? link->round_trip.current() : time);
-  return progress.acknowledged_sent >= stalled_since &&
-         4 * time + DiskWrites::kSyncsOfVote * sync < state.now - stalled_since;
+  return progress.acknowledged_sent >= stalled_since && 4 * time < state.now - stalled_since;
 }
 
 // Requires: this leader's disk is stalled.
@@ -68,6 +64,8 @@ const Progress* successor_with_faster_disk(const State& state, const Leader& lea
   const Instant since = *state.writes.oldest_began();
   const auto faster = [&](const Progress& each) { return stores_faster(state, each, since); };
   if (state.now - since >= kHung) return best_of(state, leader, faster);
+  // This disk was as slow when the server won its election, so the others may be no better.
+  if (state.now - since < state.writes.hard_state_time(state.now)) return nullptr;
   const auto fast = [&](const ServerId& id) {
     const Progress* progress = leader.follower(id);
     return progress != nullptr && faster(*progress);
@@ -126,7 +124,9 @@ std::optional<Advantage> advantage_of(const State& state, const Leader& leader,
                                       const Fitness& other) {
   const Options& options = state.options;
   const Duration lag = state.measurements.lag();
-  if (options.moves_for_speed && lag >= Measurements::kStarvedLag && lag > 3 * other.lag)
+  // Some timers of a starved process are on time by chance. That must not undo the count so far.
+  const Duration starved_lag = Measurements::kStarvedLag / (leader.outdone > 0 ? 2 : 1);
+  if (options.moves_for_speed && lag >= starved_lag && lag > 3 * other.lag)
     return Advantage::kProcessor;
   if (other.priority > options.leader_priority) return Advantage::kPriority;
   if (!options.moves_for_speed || other.priority < options.leader_priority) return std::nullopt;

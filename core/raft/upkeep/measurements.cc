@@ -45,12 +45,10 @@ void Measurements::note_pings(Instant now, Duration pause) {
   ping_due_ = now + pause;
 }
 
-// Even in a starved process, some pings fall into the moments in which it runs. So the median of so
-// few samples may stay low for many seconds.
 Duration Measurements::lag() const {
   auto sorted = lags_;
   std::ranges::sort(sorted);
-  return sorted[sorted.size() * 3 / 5];
+  return sorted[sorted.size() / 2];
 }
 
 void Measurements::note_election(Instant now) {

@@ -25,7 +25,7 @@ class Measurements {
     Instant answered{};
     std::uint64_t unanswered_pings = 0;
   };
-  // A process is starved if its lag() is this long.
+  // A process is starved if its timers are usually this late.
   static constexpr Duration kStarvedLag = 15ms;
 
   // Returns null if nothing is known about the peer.
@@ -45,7 +45,7 @@ class Measurements {
   Instant pinged() const { return pinged_; }
   // Call when pings are sent. Their lateness is a sample of the lag.
   void note_pings(Instant now, Duration pause);
-  // Returns the lateness that two in five of the last pings have reached.
+  // Returns the median lateness of the last pings.
   Duration lag() const;
 
   // Call for each election that no transfer has caused.
