@@ -1,5 +1,7 @@
 #include "core/storage/snapshot_codec.h"
 
+#include <algorithm>
+#include <concepts>
 #include <string>
 #include <utility>
 #include <variant>
@@ -22,13 +24,32 @@ std::uint64_t checksum_of(std::uint64_t frames_hash, std::uint64_t digest) {
   return mix64(frames_hash ^ mix64(digest));
 }
 
-// Returns the items of the next block.
-std::vector<kv::ItemRef> take_items(kv::Tree::Cursor& at) {
-  std::vector<kv::ItemRef> items;
-  for (std::size_t size = 0; size < kSnapshotBlockBytes && at.valid(); at.next()) {
-    size += kv::written_bytes(*at.item());
-    items.push_back(at.item());
+std::deque<kv::ItemRef> references_to(const kv::Tree& tree) {
+  std::deque<kv::ItemRef> items;
+  for (kv::Tree::Cursor at = tree.begin(); at.valid(); at.next()) items.push_back(at.item());
+  return items;
+}
+
+// Returns the first element, and starts to load a later one's item.
+template <typename Element>
+Element take_front(std::deque<Element>& rest) {
+  constexpr std::size_t kAhead = 4;
+  const Element& later = rest[std::min(kAhead, rest.size() - 1)];
+  if constexpr (std::same_as<Element, kv::Change>) {
+    later.before.prefetch();
+  } else {
+    later.prefetch();
   }
+  Element first = std::move(rest.front());
+  rest.pop_front();
+  return first;
+}
+
+// Returns the items of the next block.
+std::vector<kv::ItemRef> take_items(std::deque<kv::ItemRef>& rest) {
+  std::vector<kv::ItemRef> items;
+  for (std::size_t size = 0; size < kSnapshotBlockBytes && !rest.empty();)
+    size += kv::written_bytes(*items.emplace_back(take_front(rest)));
   return items;
 }
 
@@ -39,12 +60,11 @@ std::vector<kv::ItemRef> take_items(kv::Tree::Cursor& at) {
 SnapshotWriter::SnapshotWriter(SnapshotMeta meta, kv::Store store)
     : meta_(std::move(meta)),
       store_(std::move(store)),
-      item_(store_.tree().begin()),
-      lease_(store_.leases().table().tree().begin()),
-      session_(store_.sessions().table().tree().begin()),
-      access_(store_.access().records().begin()),
-      login_(store_.logins().table().tree().begin()),
-      unwritten_compaction_(store_.compaction()) {
+      settings_(store_->settings()),
+      compression_(store_->compression()),
+      digest_(store_->digest()),
+      item_count_(store_->tree().size()),
+      unwritten_compaction_(store_->compaction()) {
   ANCHOR_ASSERT(meta_.configuration != nullptr);
 }
 
@@ -71,66 +91,78 @@ const SnapshotFile& SnapshotWriter::file() const {
 Bytes SnapshotWriter::header() {
   return encode(SnapshotHeader{.configuration_index = meta_.configuration_index,
                                .configuration = meta_.configuration,
-                               .state = {.revision = store_.revision(),
-                                         .compacted = store_.history().compacted(),
-                                         .next_lease = store_.leases().next_id(),
-                                         .next_session = store_.sessions().next_id(),
-                                         .settings = store_.settings(),
-                                         .digest_check = store_.digest_check()},
-                               .item_count = store_.tree().size()});
+                               .state = {.revision = store_->revision(),
+                                         .compacted = store_->history().compacted(),
+                                         .next_lease = store_->leases().next_id(),
+                                         .next_session = store_->sessions().next_id(),
+                                         .settings = store_->settings(),
+                                         .digest_check = store_->digest_check()},
+                               .item_count = item_count_});
+}
+
+// Takes time for each key, so the constructor, which may run on a server's loop, leaves it out.
+void SnapshotWriter::take_contents() {
+  items_ = references_to(store_->tree());
+  leases_ = references_to(store_->leases().table().tree());
+  sessions_ = references_to(store_->sessions().table().tree());
+  access_ = references_to(store_->access().records());
+  logins_ = references_to(store_->logins().table().tree());
+  const kv::History& history = store_->history();
+  for (std::size_t at = 0; at < history.size(); ++at) {
+    history.prefetch_after(at);
+    const kv::Change& change = history[at];
+    const bool needs_after = !change.before || !settings_.has(kv::Capability::kUndoHistory);
+    changes_.push_back(
+        {change.revision, change.before, needs_after ? change.after : kv::ItemRef()});
+  }
+  store_.reset();
 }
 
 SnapshotContent SnapshotWriter::keys() {
-  if (!store_.settings().has(kv::Capability::kCompression)) return SnapshotItems{take_items(item_)};
+  if (!settings_.has(kv::Capability::kCompression)) return SnapshotItems{take_items(items_)};
   ItemRecordWriter records;
-  for (; records.size() < kSnapshotRecordBytes && item_.valid(); item_.next())
-    records.add(*item_.item());
+  while (records.size() < kSnapshotRecordBytes && !items_.empty()) records.add(*take_front(items_));
   return SnapshotItemRecords{records.finish()};
 }
 
 SnapshotContent SnapshotWriter::changes() {
-  const kv::History& history = store_.history();
   const auto take_changes = [&]<typename Stored>(Stored (*convert)(const kv::Change&)) {
     std::vector<Stored> changes;
-    for (std::size_t size = 0; size < kSnapshotBlockBytes && change_ < history.size(); ++change_) {
-      history.prefetch_after(change_);
-      size += snapshot_change_bytes(changes.emplace_back(convert(history[change_])));
-    }
+    for (std::size_t size = 0; size < kSnapshotBlockBytes && !changes_.empty();)
+      size += snapshot_change_bytes(changes.emplace_back(convert(take_front(changes_))));
     return changes;
   };
-  if (!store_.settings().has(kv::Capability::kUndoHistory))
+  if (!settings_.has(kv::Capability::kUndoHistory))
     return SnapshotChanges{take_changes(+[](const kv::Change& change) { return change; })};
-  if (!store_.settings().has(kv::Capability::kCompression))
+  if (!settings_.has(kv::Capability::kCompression))
     return SnapshotUndos{take_changes(kv::Undo::of)};
   ItemRecordWriter records;
-  for (; records.size() < kSnapshotRecordBytes && change_ < history.size(); ++change_) {
-    history.prefetch_after(change_);
-    records.add(kv::Undo::of(history[change_]));
-  }
+  while (records.size() < kSnapshotRecordBytes && !changes_.empty())
+    records.add(kv::Undo::of(take_front(changes_)));
   return SnapshotUndoRecords{records.finish()};
 }
 
 std::optional<Bytes> SnapshotWriter::block() {
-  const bool has_compression = store_.settings().has(kv::Capability::kCompression);
-  const kv::Compression& compression = store_.compression();
+  if (store_) take_contents();
+  const bool has_compression = settings_.has(kv::Capability::kCompression);
   SnapshotBlock block{.ordinal = block_count_};
   if (has_compression && !std::exchange(rules_written_, true)) {
-    block.content = SnapshotCompression{compression.rules()};
-  } else if (has_compression && dictionary_ < compression.held().size()) {
-    const kv::Dictionary& dictionary = *compression.held()[dictionary_++].dictionary;
+    block.content = SnapshotCompression{compression_.rules()};
+  } else if (has_compression && dictionary_ < compression_.held().size()) {
+    const kv::Dictionary& dictionary = *compression_.held()[dictionary_++].dictionary;
     block.content = SnapshotDictionary{dictionary.number(), dictionary.bytes()};
-  } else if (item_.valid()) {
+  } else if (!items_.empty()) {
     block.content = keys();
-  } else if (change_ < store_.history().size()) {
+  } else if (!changes_.empty()) {
     block.content = changes();
-  } else if (lease_.valid()) {
-    block.content = SnapshotLeases{take_items(lease_)};
-  } else if (session_.valid()) {
-    block.content = SnapshotSessions{take_items(session_)};
-  } else if (access_.valid()) {
+  } else if (!leases_.empty()) {
+    block.content = SnapshotLeases{take_items(leases_)};
+  } else if (!sessions_.empty()) {
+    block.content = SnapshotSessions{take_items(sessions_)};
+  } else if (!access_.empty()) {
     block.content = SnapshotAccess{take_items(access_)};
-  } else if (login_.valid()) {
-    block.content = SnapshotLogins{take_items(login_)};
+  } else if (!logins_.empty()) {
+    block.content = SnapshotLogins{take_items(logins_)};
   } else if (unwritten_compaction_ != kv::Revision()) {
     block.content = SnapshotCompaction{std::exchange(unwritten_compaction_, {})};
   } else {
@@ -141,12 +173,11 @@ std::optional<Bytes> SnapshotWriter::block() {
 }
 
 Bytes SnapshotWriter::footer() {
-  const std::uint64_t digest = store_.digest();
   file_.position = meta_.position;
-  file_.checksum = checksum_of(frames_hash_, digest);
+  file_.checksum = checksum_of(frames_hash_, digest_);
   return encode(SnapshotFooter{.block_count = block_count_,
-                               .item_count = store_.tree().size(),
-                               .digest = digest,
+                               .item_count = item_count_,
+                               .digest = digest_,
                                .checksum = file_.checksum});
 }
 

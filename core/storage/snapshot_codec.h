@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
 
 #include "core/base/bytes.h"
@@ -36,7 +37,8 @@ struct Snapshot {
 };
 
 // Encodes a snapshot file one frame at a time. Equal meta and state give the same bytes on every
-// server.
+// server. Each item is released when it is written, so a value that is overwritten meanwhile stays
+// in memory only until then.
 class SnapshotWriter {
  public:
   // The store is passed as a cheap copy, so later writes do not affect the snapshot.
@@ -52,6 +54,7 @@ class SnapshotWriter {
   enum class Part : std::uint8_t { kHeader, kBlocks, kEnd };
 
   Bytes header();
+  void take_contents();
   // Returns nullopt if all blocks are written.
   std::optional<Bytes> block();
   // Return the next block with keys, and with changes. Require: there is one.
@@ -61,16 +64,20 @@ class SnapshotWriter {
   Bytes encode(SnapshotPart part);
 
   SnapshotMeta meta_;
-  kv::Store store_;
-  // Positions in the store, which does not change.
+  std::optional<kv::Store> store_;  // until the first block is written
+  kv::Settings settings_;
+  kv::Compression compression_;
+  std::uint64_t digest_;
+  std::uint64_t item_count_;
+  // What is still to be written.
   bool rules_written_ = false;
   std::size_t dictionary_ = 0;
-  kv::Tree::Cursor item_;
-  std::size_t change_ = 0;
-  kv::Tree::Cursor lease_;
-  kv::Tree::Cursor session_;
-  kv::Tree::Cursor access_;
-  kv::Tree::Cursor login_;
+  std::deque<kv::ItemRef> items_;
+  std::deque<kv::Change> changes_;
+  std::deque<kv::ItemRef> leases_;
+  std::deque<kv::ItemRef> sessions_;
+  std::deque<kv::ItemRef> access_;
+  std::deque<kv::ItemRef> logins_;
   kv::Revision unwritten_compaction_;
   Part part_ = Part::kHeader;
   std::uint64_t block_count_ = 0;
