@@ -8,7 +8,7 @@ namespace anchor::sim {
 namespace {
 
 template <typename T>
-bool compares(const T& a, kv::CompareOperator how, const T& b) {
+bool is_in_relation(const T& a, kv::CompareOperator how, const T& b) {
   if (how == kv::CompareOperator::kEqual) return a == b;
   if (how == kv::CompareOperator::kNotEqual) return a != b;
   return how == kv::CompareOperator::kLess ? a < b : a > b;
@@ -17,12 +17,12 @@ bool compares(const T& a, kv::CompareOperator how, const T& b) {
 bool holds_for(const std::optional<Model::KeyValue>& state, const kv::Compare& compare) {
   using enum kv::CompareTarget;
   if (const auto* bytes = std::get_if<Bytes>(&compare.with)) {
-    return state && compares(state->value.text(), compare.compare, bytes->text());
+    return state && is_in_relation(state->value.text(), compare.compare, bytes->text());
   }
   const std::uint64_t with = std::get<std::uint64_t>(compare.with);
   if (compare.target == kEtcdLease) {
     const std::int64_t id = state ? kv::etcd_id_of(state->lease) : 0;
-    return compares(id, compare.compare, static_cast<std::int64_t>(with));
+    return is_in_relation(id, compare.compare, static_cast<std::int64_t>(with));
   }
   std::uint64_t number = 0;
   if (state) {
@@ -32,7 +32,7 @@ bool holds_for(const std::optional<Model::KeyValue>& state, const kv::Compare& c
     if (compare.target == kLease) number = state->lease.value();
     if (compare.target == kExists) number = 1;
   }
-  return compares(number, compare.compare, with);
+  return is_in_relation(number, compare.compare, with);
 }
 
 }  // namespace

@@ -8,21 +8,6 @@
 namespace anchor::kv {
 namespace {
 
-template <typename T>
-bool compares(const T& a, CompareOperator how, const T& b) {
-  switch (how) {
-    case CompareOperator::kEqual:
-      return a == b;
-    case CompareOperator::kNotEqual:
-      return a != b;
-    case CompareOperator::kLess:
-      return a < b;
-    case CompareOperator::kGreater:
-      return a > b;
-  }
-  return false;
-}
-
 std::uint64_t number_of(const ItemRef* item, CompareTarget target) {
   if (item == nullptr) return 0;
   switch (target) {
@@ -43,25 +28,7 @@ std::uint64_t number_of(const ItemRef* item, CompareTarget target) {
   return 0;
 }
 
-// Returns whether a comparison of values must read the item's, since the sizes do not decide.
-bool reads_value(const Item& item, const Compare& compare, const Bytes& with) {
-  return compare.orders_values() || item.value_size() == with.size();
-}
-
-std::uint64_t expansion_for(const ItemRef* item, const Compare& compare) {
-  const auto* bytes = std::get_if<Bytes>(&compare.with);
-  const bool expands = bytes != nullptr && item != nullptr && (*item)->is_compressed() &&
-                       reads_value(**item, compare, *bytes);
-  return expands ? (*item)->value_size() / Work::kExpandedBytes : 0;
-}
-
-bool holds_for(const ItemRef* item, const Compare& compare) {
-  if (const auto* bytes = std::get_if<Bytes>(&compare.with)) {
-    if (item == nullptr) return false;
-    if (!reads_value(**item, compare, *bytes)) return compare.compare == CompareOperator::kNotEqual;
-    const PlainValue value(**item);
-    return compares(value.text(), compare.compare, bytes->text());
-  }
+bool number_holds(const ItemRef* item, const Compare& compare) {
   const std::uint64_t number = number_of(item, compare.target);
   const std::uint64_t with = std::get<std::uint64_t>(compare.with);
   if (compare.target != CompareTarget::kEtcdLease) return compares(number, compare.compare, with);
@@ -182,23 +149,26 @@ bool TransactionPlan::choose_list(Work& work) {
 std::optional<bool> TransactionPlan::holds(const Compare& compare, Work& work) {
   if (!compare.range) {
     const ItemRef* item = store_.tree().find(compare.key);
-    const std::uint64_t expansion = expansion_for(item, compare);
-    if (expansion > 0 && work.exhausted()) return std::nullopt;
-    work.spend(expansion);
-    return holds_for(item, compare);
+    if (work.exhausted() && expansion_for(item, compare) > 0) return std::nullopt;
+    return holds_for(item, compare, work);
   }
   const std::optional<std::string> from = std::exchange(scan_from_, std::nullopt);
   const RangeView rest = store_.view({from.value_or(compare.range->start), compare.range->end});
   RangeView::Reader reader(rest);
-  if (!reader.peek()) return holds_for(nullptr, compare);
+  if (!reader.peek()) return holds_for(nullptr, compare, work);
   const std::uint64_t per_key = work_per_key(compare);
   while (reader.peek() && !work.exhausted()) {
-    work.spend(per_key + expansion_for(&reader.peek(), compare));
-    if (!holds_for(&reader.next(), compare)) return false;
+    work.spend(per_key);
+    if (!holds_for(&reader.next(), compare, work)) return false;
   }
   if (!reader.peek()) return true;
   scan_from_ = reader.peek()->key();
   return std::nullopt;
+}
+
+bool TransactionPlan::holds_for(const ItemRef* item, const Compare& compare, Work& work) {
+  if (!std::holds_alternative<Bytes>(compare.with)) return number_holds(item, compare);
+  return item != nullptr && values_.may_hold(*item, compare, work);
 }
 
 void TransactionPlan::add(const Operation& operation, Work& work) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/kv/store/store_state.h"
+#include "core/kv/store/value_comparisons.h"
 
 namespace anchor::kv {
 
@@ -26,7 +27,7 @@ class TransactionPlan {
  public:
   // Both must outlive the plan. The store must not change until decide() has returned true.
   TransactionPlan(const StoreState& store, const Transaction& transaction)
-      : store_(store), level_{&transaction} {}
+      : store_(store), level_{&transaction}, values_(transaction) {}
 
   // Returns an upper bound for the work of running the transaction on this store. What the size of
   // the transaction limits counts as no work.
@@ -62,6 +63,7 @@ class TransactionPlan {
   // These return false or nullopt if the work is exhausted first.
   bool choose_list(Work& work);
   std::optional<bool> holds(const Compare& compare, Work& work);
+  bool holds_for(const ItemRef* item, const Compare& compare, Work& work);
 
   void add(const Operation& operation, Work& work);
   void complete(PutOperation& put);
@@ -71,6 +73,7 @@ class TransactionPlan {
   const StoreState& store_;
   Level level_;
   std::vector<Level> enclosing_;
+  ValueComparisons values_;
   // The next key of an unfinished comparison of a range.
   std::optional<std::string> scan_from_;
 };
