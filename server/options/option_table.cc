@@ -497,7 +497,7 @@ constexpr auto kOptions = std::to_array<Option>({
      set_http_idle_timeout, "2m"},
     {"io-threads", "N",
      "threads for the connections of clients, up to 64 (0: the main thread serves them)",
-     set_io_threads, "0 on up to 3 cores, else half of the cores, at most 4",
+     set_io_threads, "0 on up to 3 cores, else half of the cores, at most 8",
      [](const Options& o) { return std::to_string(o.io_threads.value_or(default_io_threads())); }},
     {"cors-origin", "ORIGIN,...",
      "origins of web pages that may use this server from a browser, such as https://example.com",

@@ -44,7 +44,14 @@ std::size_t usable_cores() {
 
 // The main loop, the disk and snapshots need cores too.
 std::size_t default_io_threads(std::size_t cores) {
-  return cores <= 3 ? 0 : std::min<std::size_t>(cores / 2, 4);
+  return cores <= 3 ? 0 : std::min<std::size_t>(cores / 2, 8);
+}
+
+// A worker that sorts by value may expand 64 MiB.
+std::size_t answer_workers(std::size_t cores, std::uint64_t memory_bytes) {
+  constexpr std::uint64_t kBytesForEach = 512 << 20;
+  return std::clamp<std::size_t>(std::min<std::uint64_t>(cores / 2, memory_bytes / kBytesForEach),
+                                 1, 16);
 }
 
 }  // namespace anchor::server

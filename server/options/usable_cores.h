@@ -1,8 +1,11 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
+
+#include "io/system/control_groups.h"
 
 namespace anchor::server {
 
@@ -15,5 +18,8 @@ std::optional<std::size_t> cpu_quota(const std::string& root = "");
 
 // Returns the default of --io-threads.
 std::size_t default_io_threads(std::size_t cores = usable_cores());
+// Returns how many large answers are prepared at the same time.
+std::size_t answer_workers(std::size_t cores = usable_cores(),
+                           std::uint64_t memory_bytes = io::usable_memory_bytes());
 
 }  // namespace anchor::server

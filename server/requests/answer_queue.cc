@@ -1,11 +1,23 @@
 #include "server/requests/answer_queue.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <utility>
 
 #include "server/process/system.h"
 
 namespace anchor::server {
+
+AnswerQueue::AnswerQueue(uv_loop_t* loop, std::size_t waiting_most, std::size_t workers)
+    : waiting_most_(waiting_most) {
+  while (workers_.size() < workers) workers_.emplace_back(loop);
+}
+
+AnswerQueue::Worker* AnswerQueue::idle_worker() {
+  const auto idle =
+      std::ranges::find_if(workers_, [](const Worker& each) { return !each.running; });
+  return idle == workers_.end() ? nullptr : &*idle;
+}
 
 void AnswerQueue::abandon(io::HttpTicket ticket) {
   const auto read = reads_.find(ticket);
@@ -19,16 +31,18 @@ void AnswerQueue::abandon(io::HttpTicket ticket) {
 }
 
 void AnswerQueue::stop_if_unwanted() {
-  const auto read = reads_.find(running_);
-  if (!busy_ || read == reads_.end() || !read->second.abandoned) return;
-  if (!read->second.may_half_close || !waiting_.empty()) read->second.stop.request_stop();
+  for (const Worker& worker : workers_) {
+    const auto read = worker.running ? reads_.find(*worker.running) : reads_.end();
+    if (read == reads_.end() || !read->second.abandoned) continue;
+    if (!read->second.may_half_close || !waiting_.empty()) read->second.stop.request_stop();
+  }
 }
 
 void AnswerQueue::add_abandoned(io::HttpTicket ticket, Job job) {
   constexpr std::size_t kAbandonedMost = 8;
   if (!reads_.at(ticket).may_half_close) return job.done({});
   abandoned_.emplace_back(ticket, std::move(job));
-  if (!busy_) run_next();
+  if (Worker* idle = idle_worker()) run_next(*idle);
   if (abandoned_.size() <= kAbandonedMost) return;
   const Job oldest = std::move(abandoned_.front().second);
   abandoned_.pop_front();
@@ -40,7 +54,7 @@ void AnswerQueue::add(io::HttpTicket ticket, Job job) {
   const auto read = reads_.find(ticket);
   if (read != reads_.end()) read->second.stop = job.stop;
   if (read != reads_.end() && read->second.abandoned) return add_abandoned(ticket, std::move(job));
-  if (!busy_) return run(ticket, std::move(job));
+  if (Worker* idle = idle_worker()) return run(*idle, ticket, std::move(job));
   const Sender sender{job.client, ticket.connection};
   if (!shares_.has_room(sender, waiting_most_)) return job.done({});
   shares_.add(sender, 1);
@@ -55,24 +69,23 @@ AnswerQueue::Job AnswerQueue::take(io::HttpTicket ticket) {
   return job;
 }
 
-void AnswerQueue::run(io::HttpTicket ticket, Job job) {
-  running_ = ticket;
-  busy_ = true;
-  lane_.run(std::move(job.work),
-            [this, done = std::move(job.done), added = job.added, begun = boottime_now()] {
-              run_next();
-              done({true, begun - added, boottime_now() - begun});
-            });
+void AnswerQueue::run(Worker& worker, io::HttpTicket ticket, Job job) {
+  worker.running = ticket;
+  worker.lane.run(std::move(job.work), [this, &worker, done = std::move(job.done),
+                                        added = job.added, begun = boottime_now()] {
+    run_next(worker);
+    done({true, begun - added, boottime_now() - begun});
+  });
 }
 
-void AnswerQueue::run_next() {
+void AnswerQueue::run_next(Worker& worker) {
   while (!turns_.empty()) {
     const io::HttpTicket next = turns_.pop();
-    if (waiting_.contains(next)) return run(next, take(next));
+    if (waiting_.contains(next)) return run(worker, next, take(next));
   }
-  busy_ = false;
+  worker.running.reset();
   if (abandoned_.empty()) return;
-  run(abandoned_.front().first, std::move(abandoned_.front().second));
+  run(worker, abandoned_.front().first, std::move(abandoned_.front().second));
   abandoned_.pop_front();
 }
 
@@ -80,7 +93,7 @@ void AnswerQueue::stop() {
   waiting_.clear();
   turns_ = {};
   abandoned_.clear();
-  lane_.stop([] {});
+  for (Worker& worker : workers_) worker.lane.stop([] {});
 }
 
 }  // namespace anchor::server

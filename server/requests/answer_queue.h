@@ -6,6 +6,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <stop_token>
 
 #include "core/base/fair_queue.h"
@@ -15,7 +16,7 @@
 
 namespace anchor::server {
 
-// Makes large answers on a worker thread, one at a time. Clients share it fairly.
+// Makes large answers on worker threads, each one at a time. Clients share them fairly.
 //
 // Reads whose clients have left are dropped. A client of HTTP/1.1 may have closed only its own
 // side, so a few such reads still run, as long as no other job waits.
@@ -37,8 +38,7 @@ class AnswerQueue {
     Instant added{};
   };
 
-  AnswerQueue(uv_loop_t* loop, std::size_t waiting_most)
-      : lane_(loop, io::WorkLane::Serves::kClients), waiting_most_(waiting_most) {}
+  AnswerQueue(uv_loop_t* loop, std::size_t waiting_most, std::size_t workers = 1);
 
   // Call when a call begins that may read much, and when any call is answered.
   void read_begun(io::HttpTicket ticket, bool may_half_close) { reads_[ticket] = {may_half_close}; }
@@ -58,17 +58,24 @@ class AnswerQueue {
     std::stop_source stop{std::nostopstate};
   };
 
+  struct Worker {
+    explicit Worker(uv_loop_t* loop) : lane(loop, io::WorkLane::Serves::kClients) {}
+
+    io::WorkLane lane;
+    std::optional<io::HttpTicket> running;
+  };
+
+  // Returns null if all are busy.
+  Worker* idle_worker();
   void add_abandoned(io::HttpTicket ticket, Job job);
   // Requires: the job waits.
   Job take(io::HttpTicket ticket);
-  void run(io::HttpTicket ticket, Job job);
+  void run(Worker& worker, io::HttpTicket ticket, Job job);
   void stop_if_unwanted();
-  void run_next();
+  void run_next(Worker& worker);
 
-  io::WorkLane lane_;
+  std::deque<Worker> workers_;
   const std::size_t waiting_most_;
-  bool busy_ = false;
-  io::HttpTicket running_;
   std::map<io::HttpTicket, Job> waiting_;
   Shares shares_;
   FairQueue<io::HttpTicket> turns_;  // also has some that were dropped

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <barrier>
 #include <string>
 
 namespace anchor::server::answer_queue_test {
@@ -88,6 +89,17 @@ TEST_F(QueueOfAnswers, StopsRunningReadWhoseClientHasLeft) {
   queue_.abandon({1, 0});
   EXPECT_TRUE(stop.stop_requested());
   expect_in_order("");
+}
+
+TEST_F(QueueOfAnswers, WorkersRunAtTheSameTime) {
+  AnswerQueue queue(&loop_, 16, 3);
+  std::barrier all_run(3);
+  for (std::uint64_t connection = 0; connection < 6; ++connection) {
+    queue.add({connection, 0}, {[&] { all_run.arrive_and_wait(); },
+                                [this](const auto& job) { answered_ += job.has_run ? 'x' : '-'; }});
+  }
+  uv_run(&loop_, UV_RUN_DEFAULT);
+  EXPECT_EQ(answered_, "xxxxxx");
 }
 
 }  // namespace

@@ -44,7 +44,10 @@ TEST_F(CpuQuota, IsReadFromCgroupVersion1) {
 TEST(DefaultIoThreads, AreNoneOnUpToThreeCoresAndAtMostFour) {
   EXPECT_EQ(default_io_threads(3), 0U);
   EXPECT_EQ(default_io_threads(4), 2U);
-  EXPECT_EQ(default_io_threads(64), 4U);
+  EXPECT_EQ(default_io_threads(64), 8U);
+  EXPECT_EQ(answer_workers(2), 1U);
+  EXPECT_EQ(answer_workers(8, UINT64_MAX), 4U);
+  EXPECT_EQ(answer_workers(64, 1 << 30), 2U);
 }
 
 }  // namespace

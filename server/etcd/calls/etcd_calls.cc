@@ -127,7 +127,7 @@ Status Calls::status_of(const Call& call, const Outcome& failure) {
 void Calls::stop() {
   stopped_ = true;
   large_answers_.stop();
-  events_lane_.stop([] {});
+  for (io::WorkLane& lane : events_lanes_) lane.stop([] {});
   scans_lane_.stop([] {});
 }
 

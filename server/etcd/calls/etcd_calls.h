@@ -6,6 +6,7 @@
 #include <atomic>
 #include <concepts>
 #include <cstdint>
+#include <deque>
 #include <expected>
 #include <functional>
 #include <map>
@@ -19,6 +20,7 @@
 #include "server/etcd/messages/etcd_ranges.h"
 #include "server/node/node.h"
 #include "server/options/etcd_limits.h"
+#include "server/options/usable_cores.h"
 #include "server/requests/answer_queue.h"
 #include "server/requests/responder.h"
 
@@ -42,9 +44,11 @@ class Calls {
       : http_(http),
         deny_(std::move(deny)),
         limits_(limits),
-        large_answers_(loop, kWaitingAnswers),
-        events_lane_(loop, io::WorkLane::Serves::kClients),
-        scans_lane_(loop, io::WorkLane::Serves::kClients) {}
+        large_answers_(loop, kWaitingAnswers, server::answer_workers()),
+        scans_lane_(loop, io::WorkLane::Serves::kClients) {
+    for (std::size_t left = server::answer_workers(); left > 0; --left)
+      events_lanes_.emplace_back(loop, io::WorkLane::Serves::kClients);
+  }
 
   void set_node(server::Node& node);
   bool has_node() const { return node_ != nullptr; }
@@ -103,7 +107,8 @@ class Calls {
   }
   void abandon(io::HttpTicket ticket) { large_answers_.abandon(ticket); }
   // For the large revisions of watches, so that other answers do not wait for them.
-  io::WorkLane& events_lane() { return events_lane_; }
+  // Jobs of different calls may overtake each other.
+  io::WorkLane& events_lane() { return events_lanes_[++event_jobs_ % events_lanes_.size()]; }
 
   // Runs work on the whole store on a thread of its own, and then `done`, unless the server stops.
   void scan(const Sender& sender, std::function<void()> work, std::function<void()> done);
@@ -144,7 +149,8 @@ class Calls {
   // Of answers, which the HTTP servers may not have counted yet.
   std::atomic<std::size_t> bytes_in_turn_ = 0;
   server::AnswerQueue large_answers_;
-  io::WorkLane events_lane_;
+  std::deque<io::WorkLane> events_lanes_;
+  std::size_t event_jobs_ = 0;
   io::WorkLane scans_lane_;
   bool stopped_ = false;
 };
