@@ -46,6 +46,7 @@ std::expected<storage::Snapshot, Failure> read_etcd_format(const std::string& pa
                                                            std::uint64_t size_bytes,
                                                            const Context& context) {
   io::KeySet keys({});
+  keys.allow_compression();
   const Result<void> read = read_sources({{path}, "", {}}, context.console.in, keys);
   if (read && !keys.origin()) return std::unexpected(foreign_database(path));
   auto store = read ? keys.to_store(keys.origin()->settings) : std::unexpected(read.error());

@@ -197,6 +197,10 @@ ExitCode ImportVerb::run(const Context& context) const {
   }
   io::KeySet keys(renaming_, feature_level_.value_or(kv::kFeatureLevel));
   if (without_users_) keys.leave_out_users();
+  // Other sources and other names could bring other rules for compression.
+  if (!asks_servers() && sources_.paths.size() == 1 && renaming_.strip.empty() &&
+      renaming_.prefix.empty())
+    keys.allow_compression();
   ProgressBar bar(context);
   bar.draw("import", 0, "reading");
   const Result<void> read = read_sources(sources_, context.console.in, keys);

@@ -61,6 +61,7 @@ class SettingsVerb final : public Verb {
   void declare(Arguments& arguments) override {
     arguments.words("settings", "NAME=VALUE", "the settings to change (default: show all settings)",
                     words_);
+    arguments.flag("--force", "switch compression off although the data may not fit", force_);
   }
   Result<void> check(const GlobalOptions&) const override {
     const auto changes = parse();
@@ -77,6 +78,7 @@ class SettingsVerb final : public Verb {
     HttpRequestOut request{.target = "/settings"};
     if (!words_.empty()) {
       request.method = io::HttpMethod::kPut;
+      if (force_) request.target += "?force=true";
       request.headers = {"Content-Type: application/json"};
       request.body = as_bytes(body);
       request.harmless_twice = true;  // the request states the new values, not differences
@@ -106,6 +108,7 @@ class SettingsVerb final : public Verb {
   }
 
   std::vector<std::string> words_;
+  bool force_ = false;
 };
 
 class CompactVerb final : public Verb {

@@ -58,7 +58,11 @@ void print_summary(const storage::SnapshotSummary& summary, const Context& conte
 // Prints a snapshot's contents without its keys. The JSON format has the summary's fields and more.
 void print_snapshot(const storage::Snapshot& snapshot, const Context& context) {
   const kv::Store& store = snapshot.store;
-  Json json = summary_json(snapshot.file, store.revision(), store.digest());
+  // A file in etcd's format has no such checksum, and its values were compressed only while
+  // loading.
+  const bool is_of_etcd = snapshot.file.checksum == 0;
+  Json json = summary_json(snapshot.file, store.revision(),
+                           is_of_etcd ? store.digest_before_compression() : store.digest());
   json["cluster_id"] = hex16(snapshot.meta.cluster_id.value());
   json["compacted_revision"] = store.history().compacted().value();
   json["keys"] = store.tree().size();

@@ -17,6 +17,7 @@ std::span<const VerbFamily> verb_families() {
       {"The cluster", member_verbs},
       {"The cluster", settings_verbs},
       {"The cluster", compression_verbs},
+      {"The cluster", purge_verbs},
       {"The cluster", top_verbs},
       {"The cluster", load_verbs},
       {"The cluster", events_verbs},

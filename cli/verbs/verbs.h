@@ -33,6 +33,7 @@ Verbs cluster_verbs();
 Verbs member_verbs();
 Verbs settings_verbs();
 Verbs compression_verbs();
+Verbs purge_verbs();
 Verbs auth_verbs();
 Verbs user_verbs();
 Verbs role_verbs();

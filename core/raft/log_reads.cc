@@ -10,7 +10,7 @@ namespace {
 
 // No quorum needs a learner, so it should not take the disk and the processors from the clients.
 // While they write, it gets entries at a quarter of the rate of snapshots, whose bytes cost less.
-// It still catches up, because it gets at least twice as much as they write. It is not paced
+// It still catches up, because it gets at least four times as much as they write. It is not paced
 // while writes are delayed, perhaps by the log that is kept for it, and never so much that it seems
 // lost.
 bool read_must_wait(const State& state, const Progress& progress) {
@@ -22,7 +22,7 @@ bool read_must_wait(const State& state, const Progress& progress) {
       log.bytes_between(std::max(read.log_end, log.base().index), log.last().index);
   const Duration pause =
       std::min(state.options.time_to_send(4 * read.bytes), state.options.election_timeout);
-  return written > 0 && 2 * written < read.bytes && state.now - read.requested < pause;
+  return written > 0 && 4 * written < read.bytes && state.now - read.requested < pause;
 }
 
 }  // namespace

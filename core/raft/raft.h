@@ -139,6 +139,9 @@ class Raft {
   void release_entries(Index applied) {
     if (!state_.mending.rewrite_due()) state_.log.release(applied, state_.options.tail_bytes);
   }
+  // See KeptSnapshots::purge() and PersistBatch::shrink.
+  void purge(Index applied) { state_.snapshots.purge(applied); }
+  void request_shrink() { state_.shortage.request_shrink(); }
   // Call when a file of this server is found damaged.
   void mend(const DiskDamage& damage, Index applied);
   // Call when a member asks for help with its data. Unless `certainly`, a crash may be the cause.

@@ -216,6 +216,7 @@ bool send_entries(State& state, Leader& leader, Progress& progress) {
   if (lacks || (state.trusts_state() && wants_snapshot(state, progress))) {
     // A follower that may have failed is sent no snapshot either.
     if (!progress.answers(state.now) || !state.trusts_state()) return false;
+    if (lacks && awaits_fresh_snapshot(state, progress)) return false;
     begin_snapshot(state, progress);
     send_snapshot(state, leader, progress);
     return false;

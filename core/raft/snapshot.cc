@@ -149,10 +149,11 @@ void send_chunk(State& state, Leader& leader, Progress& progress, SendSnapshot& 
 }
 
 // Returns the compaction point: up to Options::trailing_bytes before the newest snapshot's index,
-// but not before an unreadable entry that the snapshot covers.
+// but not before an unreadable or purged entry that the snapshot covers.
 Index compaction_point(const State& state) {
   const Index snapshot = state.snapshot_index();
-  const Index point = state.log.reach_back(snapshot, state.options.trailing_bytes);
+  const Index point = std::max(state.log.reach_back(snapshot, state.options.trailing_bytes),
+                               std::min(state.snapshots.purged(), snapshot));
   return state.mending.unreadable() <= snapshot ? std::max(point, state.mending.unreadable())
                                                 : point;
 }
@@ -222,6 +223,26 @@ bool wants_snapshot(State& state, const Progress& progress) {
   return false;
 }
 
+// A quorum may need a voter, so that one gets what there is.
+bool awaits_fresh_snapshot(State& state, Progress& progress) {
+  constexpr std::uint64_t kShortLogBytes = 64 << 20;
+  constexpr std::uint64_t kSlowSaveBytesPerMillisecond = 20 << 10;
+  if (!state.configuration().is_learner(progress.peer.id) || state.shortage.of_disk()) return false;
+  if (progress.fresh_snapshot_due) {
+    return state.snapshot_index() == progress.stale_snapshot &&
+           state.now < *progress.fresh_snapshot_due;
+  }
+  const std::uint64_t file_bytes = state.snapshots.newest().size_bytes;
+  const std::uint64_t log_bytes =
+      state.log.bytes_between(state.snapshot_index(), state.commit_index);
+  if (log_bytes <= std::max(kShortLogBytes, file_bytes / 2)) return false;
+  progress.stale_snapshot = state.snapshot_index();
+  progress.fresh_snapshot_due = state.now + std::chrono::milliseconds((file_bytes + log_bytes) /
+                                                                      kSlowSaveBytesPerMillisecond);
+  state.snapshots.request_new();
+  return true;
+}
+
 void begin_snapshot(State& state, Progress& progress) {
   ANCHOR_ASSERT(!state.snapshots.empty());
   ANCHOR_ASSERT(progress.next <= state.log.base().index || progress.snapshot_wanted > Index());
@@ -250,6 +271,7 @@ void end_snapshot(State& state, Progress& progress) {
       SnapshotSent{state.term(), sending.file.position, progress.peer.id, true});
   state.snapshots.request_compaction();  // the file is no longer kept for this follower
   progress.kept_log->after = progress.match;
+  progress.fresh_snapshot_due.reset();
   // Entries that were sent before the snapshot may be lost.
   progress.next = progress.match.next();
   progress.state = Replicate{};
@@ -453,6 +475,7 @@ void compact(State& state, Role& role) {
   if (!state.snapshots.compaction_due()) return;
   const bool replaceable = state.mending.unreadable() <= state.snapshot_index();
   if (!replaceable) state.snapshots.request_new();
+  if (state.snapshots.purged() > state.snapshot_index()) state.snapshots.request_new();
   if (auto* leader = std::get_if<Leader>(&role); leader != nullptr && !state.snapshots.empty()) {
     for (auto& [id, progress] : leader->followers) {
       keep_log(state, progress);

@@ -12,6 +12,9 @@ namespace anchor::raft {
 // Returns whether the follower asks for a snapshot and a suitable one exists. If there is none yet,
 // a new one is requested.
 bool wants_snapshot(State& state, const Progress& progress);
+// Returns whether the transfer to a learner must wait for a new snapshot, and requests that: the
+// entries after the newest one would take longer. The wait is bounded, since the save may fail.
+bool awaits_fresh_snapshot(State& state, Progress& progress);
 // Requires: the follower's next entry is compacted, or the follower asks for a snapshot.
 void begin_snapshot(State& state, Progress& progress);
 // Sends chunks while the window and the rate limit allow, unless another follower has waited

@@ -8,6 +8,7 @@
 #include "core/kv/store/entry_note.h"
 #include "core/raft/inspect/invariants.h"
 #include "core/raft/transfer.h"
+#include "core/replica/command_decoder.h"
 
 namespace anchor {
 namespace {
@@ -321,15 +322,12 @@ void Replica::propose(const Proposer& proposer, const LeaderRequest& request) {
 
 void Replica::apply_committed() {
   std::uint64_t bytes = 0;
+  CommandDecoder decoder(state_);
   while (state_.applied_index < state_.raft.commit_index() && bytes < state_.options.apply_bytes &&
          !state_.raft.state().needs_snapshot()) {
     if (!commands_.has_work_left()) break;
     const raft::Entry& entry = state_.raft.log().at(state_.applied_index.next());
-    kv::note_entry(entry.index.value());
-    const auto* encoded = std::get_if<raft::Command>(&entry.payload);
-    const auto command = encoded != nullptr
-                             ? kv::command_to_apply(encoded->payload, entry.term.value())
-                             : std::nullopt;
+    const std::optional<kv::Command> command = decoder.next(entry);
     if (command) kv::note_command(*command, state_.store.access());
     if (command && unseen_.are_threatened_by(command->body, state_.store)) break;
     auto result = command ? commands_.apply(state_, *command) : std::nullopt;
@@ -341,7 +339,7 @@ void Replica::apply_committed() {
       count_work(snapshots_, commands_.last_work());
       applied(*command, *result);
       bytes += cost_of(*result);
-    } else if (encoded != nullptr) {
+    } else if (std::holds_alternative<raft::Command>(entry.payload)) {
       result = kv::InvalidCommand{};
     }
     while (auto settled = proposals_.applied(state_, entry, result)) {

@@ -94,6 +94,11 @@ class Replica {
   void take(const EntriesRead& input) { state_.raft.entries_read(input.read, input.entries); }
   void take(const Stopping& /*input*/) { state_.raft.store_commit_index(); }
   void take(const SnapshotAsked& /*input*/) { snapshots_.request(); }
+  void take(const PurgeAsked& /*input*/) {
+    if (serves()) state_.raft.purge(state_.applied_index);
+  }
+  void take(const TrimAsked& /*input*/) { history_compaction_.request_trim(); }
+  void take(const ShrinkAsked& /*input*/) { state_.raft.request_shrink(); }
   void take(const SnapshotRetry& /*input*/) { snapshots_.retry(); }
   void take(const SnapshotSaved& input);
   void take(const SnapshotWritten& input);

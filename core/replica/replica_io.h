@@ -13,6 +13,7 @@
 #include "core/base/time.h"
 #include "core/kv/commands/command.h"
 #include "core/kv/commands/lease_query.h"
+#include "core/kv/store/recompression.h"
 #include "core/kv/store/store.h"
 #include "core/raft/raft.h"
 #include "core/raft/types/step.h"
@@ -145,6 +146,13 @@ struct Stopping {};
 // An operator requests a snapshot of the current state. If a snapshot is being saved, the requested
 // one follows it.
 struct SnapshotAsked {};
+// An operator wants the applied entries and the older snapshots removed from the disk.
+struct PurgeAsked {};
+// A leader is to drop the changes of the revision that the last compaction has named. They stay for
+// watches, and with them the values that they have deleted.
+struct TrimAsked {};
+// The next batch is to replace the log's file by a smaller one.
+struct ShrinkAsked {};
 // The last `Output::snapshot_save` was not saved, perhaps for lack of disk space, and another try
 // may succeed now. The replica returns its current state, as soon as it serves.
 struct SnapshotRetry {};
@@ -175,8 +183,9 @@ struct CompressionJobDone {
 using Input =
     LargeVariant<PeerMessage, ClientRequest, ClientGone, Persisted, PeerUnreachable, PeerConnected,
                  PeerDisconnected, RefusedAsOutdated, DiskRoom, MemoryRoom, EntriesRead, Stopping,
-                 SnapshotAsked, SnapshotSaved, SnapshotWritten, SnapshotReceived, ClusterReplaced,
-                 SnapshotRetry, raft::DiskDamage, PeerDamaged, WallClock, CompressionJobDone>;
+                 SnapshotAsked, PurgeAsked, TrimAsked, ShrinkAsked, SnapshotSaved, SnapshotWritten,
+                 SnapshotReceived, ClusterReplaced, SnapshotRetry, raft::DiskDamage, PeerDamaged,
+                 WallClock, CompressionJobDone>;
 
 // --- Output -----------------------------------------------------------------------------------
 
@@ -291,6 +300,7 @@ struct SnapshotSave {
 struct CompressionJob {
   kv::Store store;
   std::optional<std::string> recompress_from{};  // nullopt: train
+  kv::Expansion expansion = kv::Expansion::kAsNeeded;
 };
 
 // What the caller must do after a step, `persist` first:

@@ -84,10 +84,7 @@ void LogReplay::decode_ahead() {
     kv::note_entry(entry.index.value());
     if (const auto* logged = std::get_if<raft::Command>(&entry.payload))
       command = kv::command_to_apply(logged->payload, entry.term.value());
-    if (!command) continue;
-    kv::for_each_put(command->body, [&hasher](auto& put) {
-      if (!put.compressed) hasher.add(put.key, put.value.view(), put.known_hash);
-    });
+    if (command) kv::hash_plain_values(command->body, hasher);
   }
   hasher.finish();
 }

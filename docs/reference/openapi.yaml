@@ -671,6 +671,11 @@ paths:
       summary: Changes replicated settings
       description: >-
         Changes only the settings that the request names. The answer contains all settings.
+      parameters:
+        - name: force
+          in: query
+          description: Switches compression off even if the plain values would not fit into memory.
+          schema: {type: boolean}
       requestBody: {$ref: '#/components/requestBodies/Settings'}
       responses:
         '200': {$ref: '#/components/responses/Settings'}
@@ -1279,6 +1284,26 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
         '409': {$ref: '#/components/responses/SnapshotInProgress'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /purge:
+    post:
+      operationId: purge
+      tags: [cluster]
+      summary: Removes deleted and compacted values from this server's files
+      description: >-
+        Saves a snapshot, removes the older ones, and writes the log's files again. A leader first
+        drops the changes of the last compaction's revision from the history of all members.
+      responses:
+        '200': {$ref: '#/components/responses/Purged'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
@@ -2470,6 +2495,12 @@ components:
       content:
         application/json:
           schema: {$ref: '#/components/schemas/SnapshotTaken'}
+    Purged:
+      description: The files are purged. The answer says what may still have deleted values.
+      headers: *uncached
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/Purged'}
     SnapshotInProgress:
       description: Another snapshot is being saved.
       headers:
@@ -2707,7 +2738,8 @@ components:
     LevelNotReported:
       description: >-
         Some members have not reported the new feature level (`feature_level`). The message names
-        them. The code is the same if the level is too low for a setting.
+        them. The code is the same if the level is too low for a setting. It is `limit_reached` if
+        the values would not fit into memory without compression.
       content: *error
     EncodedValue:
       description: >-
@@ -3692,6 +3724,25 @@ components:
           oneOf:
             - $ref: '#/components/schemas/Replication'
             - type: 'null'
+    Purged:
+      type: object
+      required:
+        [node_id, revision, compacted_revision, history_from, dictionaries, sessions, other_files]
+      properties:
+        node_id: {type: string}
+        revision: {$ref: '#/components/schemas/Number'}
+        compacted_revision:
+          description: The revision that the last compaction has named; 0 if there was none.
+          $ref: '#/components/schemas/Number'
+        history_from:
+          description: The history has the values that this revision and later ones have replaced.
+          $ref: '#/components/schemas/Number'
+        dictionaries: {$ref: '#/components/schemas/Number'}
+        sessions: {$ref: '#/components/schemas/Number'}
+        other_files:
+          description: Files and folders in or beside the data directory that were left as they are.
+          type: array
+          items: {type: string}
     SnapshotTaken:
       type: object
       required: [index, term, revision, bytes, digest]

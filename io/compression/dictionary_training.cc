@@ -94,7 +94,7 @@ std::size_t stored_size_with(kv::SharedDictionary dictionary, const SampleValues
 
 }  // namespace
 
-std::optional<kv::AddDictionary> train_dictionary(const kv::StoreState& store) {
+std::optional<kv::AddDictionary> train_dictionary(const kv::StoreState& store, Training purpose) {
   // Base64 of random bytes shrinks to 75 %, which is not worth the time of every read and write.
   constexpr std::size_t kPercentOfPlain = 66;
   constexpr std::size_t kPercentOfCurrent = 88;
@@ -102,13 +102,18 @@ std::optional<kv::AddDictionary> train_dictionary(const kv::StoreState& store) {
   if (sets.trial.sizes.empty()) return std::nullopt;
   // In a small store, a large dictionary would take more than it saves.
   const std::size_t content_bytes =
-      std::clamp<std::uint64_t>(store.size_bytes() / 64, kContentBytes / 8, kContentBytes);
+      purpose == Training::kForManyMore
+          ? kContentBytes
+          : std::clamp<std::uint64_t>(store.size_bytes() / 64, kContentBytes / 8, kContentBytes);
   const std::string trained = dictionary_for(sets.training, content_bytes);
   const kv::SharedDictionary current = store.compression().current();
   const std::size_t most = current ? stored_size_with(current, sets.trial) * kPercentOfCurrent
                                    : sets.trial.bytes.size() * kPercentOfPlain;
   const auto candidate = std::make_shared<const kv::Dictionary>(0, as_bytes(trained));
-  if (100 * stored_size_with(candidate, sets.trial) > most) return std::nullopt;
+  // Without a successor, all values of retired dictionaries would be expanded.
+  const bool is_needed =
+      purpose == Training::kForManyMore || (!current && store.compression().items() > 0);
+  if (!is_needed && 100 * stored_size_with(candidate, sets.trial) > most) return std::nullopt;
   return kv::AddDictionary{store.compression().rules().next_number, candidate->bytes()};
 }
 

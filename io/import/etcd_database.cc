@@ -10,6 +10,8 @@
 #include "io/etcd/etcd_rights.h"
 #include "io/etcd/etcd_snapshot.h"
 #include "io/import/protobuf.h"
+#include "io/system/control_groups.h"
+#include "io/system/memory_budget.h"
 #include "io/tls/secrets.h"
 
 namespace anchor::io {
@@ -53,6 +55,29 @@ struct EtcdState {
   Result<void> add_meta(std::string_view name, std::string_view value) const {
     if (name.ends_with("CompactRev")) keys.reach(kv::Revision(big_endian_number(value)));
     return {};
+  }
+
+  // Samples by size, since the large values decide whether the data fits.
+  void begin_compression() const {
+    constexpr std::size_t kLeastBytes = 8 << 20;
+    constexpr std::size_t kSamples = 2000;
+    constexpr std::size_t kMostOfValue = 32 << 10;
+    std::uint64_t total = 0;
+    for (const auto& [key, record] : newest) total += record.size();
+    if (total < kLeastBytes) return;
+    std::map<std::uint64_t, std::string_view> drawn;
+    for (const auto& [key, record] : newest) {
+      drawn.emplace(hash_bytes(as_bytes(key)) / record.size(), record);
+      if (drawn.size() > kSamples) drawn.erase(std::prev(drawn.end()));
+    }
+    std::map<std::string_view, std::string_view> samples;
+    std::size_t bytes = 0;
+    for (auto at = drawn.begin(); at != drawn.end() && bytes < kLeastBytes; ++at) {
+      const ProtobufFields item = *read_protobuf(at->second);
+      bytes +=
+          (samples[item.bytes[kEtcdKey]] = item.bytes[kEtcdValue].substr(0, kMostOfValue)).size();
+    }
+    keys.begin_compression(samples, total <= MemoryBudget(usable_memory_bytes()).state_bytes());
   }
 
   Result<void> add_key(const ProtobufFields& item) const {
@@ -248,6 +273,7 @@ Result<void> read_etcd(const Bolt& database, KeySet& keys, EtcdOrigin origin) {
     read = database.for_each("lease", std::bind_front(&EtcdState::add_lease, &state));
   if (read) read = database.for_each("key", std::bind_front(&EtcdState::add_change, &state));
   if (read) read = database.for_each("meta", std::bind_front(&EtcdState::add_meta, &state));
+  if (read && keys.may_compress()) state.begin_compression();
   for (const auto& [key, record] : state.newest) {
     if (read) read = state.add_key(*read_protobuf(record));
   }

@@ -203,6 +203,7 @@ Result<EtcdMemberData> read_etcd_member(const std::filesystem::path& folder) {
   auto holdings = read_etcd_holdings(folder, *database, log);
   if (!holdings) return std::unexpected(holdings.error());
   KeySet keys(KeySet::Renaming{});
+  keys.allow_compression();
   const Result<void> read = read_etcd(
       *database, keys, log.is_restored() ? EtcdOrigin::kRestoredDirectory : EtcdOrigin::kDirectory);
   if (!read) return error_at(path, read.error());
@@ -210,9 +211,10 @@ Result<EtcdMemberData> read_etcd_member(const std::filesystem::path& folder) {
   // Every member tries this, so that a failure comes before the first mark.
   const auto store = keys.to_store({.feature_level = kv::kFeatureLevel});
   if (!store) return error_at(path, store.error());
-  if (log.is_restored()) holdings->restored_digest = store->digest();
+  // Each voter trains its own dictionary, or none. All then get the source's.
+  if (log.is_restored()) holdings->restored_digest = store->digest_before_compression();
   return EtcdMemberData{*std::move(file), *std::move(holdings), std::move(keys),
-                        store->size_bytes()};
+                        store->size_bytes(), store->stored_bytes()};
 }
 
 }  // namespace anchor::io

@@ -5,6 +5,7 @@
 
 #include "core/base/text.h"
 #include "core/kv/store/store_restorer.h"
+#include "io/compression/dictionary_training.h"
 #include "io/etcd/etcd_rights.h"
 #include "io/text/json_bytes.h"
 
@@ -22,10 +23,53 @@ Result<void> KeySet::add(std::string_view key, std::string_view value,
     return failure("the key " + in_quotes(name) + " is longer than the limit of 4,096 bytes");
   if (value.size() > kv::kLargeValueBytes)
     return failure("the value of " + in_quotes(key) + " is larger than the limit of 1.5 MiB");
-  if (keys_.put(kv::Item::create(name, as_bytes(value), fields)))
+  const auto& compressor =
+      compressor_ && !compression_.excludes(name) ? compressor_ : retired_compressor_;
+  kv::StoredValue stored{as_bytes(value)};
+  const auto compressed = compressor ? compressor->compress(name, stored.bytes) : std::nullopt;
+  if (compressed) stored = {compressed->view(), compressor->dictionary()};
+  if (keys_.put(kv::Item::create_stored(name, std::move(stored), fields)))
     note("a key occurs again; its last value is used");
   reach(fields.mod_revision);
   return {};
+}
+
+bool KeySet::may_compress() const {
+  return allows_compression_ && origin_ &&
+         kv::level_has(std::min(level_, origin_->settings.feature_level),
+                       kv::Capability::kCompression);
+}
+
+void KeySet::begin_compression(const std::map<std::string_view, std::string_view>& samples,
+                               bool plain_fits) {
+  if (!compression_.restore({.excluded = origin_->excluded})) return;
+  const auto add_dictionary = [this](ByteView bytes) {
+    ANCHOR_ASSERT(compression_.add(compression_.rules().next_number, bytes));
+    return std::make_shared<ValueCompressor>(compression_.current());
+  };
+  if (!plain_fits) {
+    retired_compressor_ = add_dictionary({});
+    compression_.retire_all({});
+  }
+  if (!origin_->settings.compresses()) return;
+  kv::Store store;
+  for (const auto& [key, value] : samples) {
+    if (!compression_.excludes(key))
+      store.apply(kv::Put{std::string(key), Bytes::copy_of(value), {}});
+  }
+  if (const auto trained = train_dictionary(store, Training::kForManyMore))
+    compressor_ = add_dictionary(trained->bytes.view());
+}
+
+Result<void> KeySet::restore_compression(kv::Store::Restorer& restorer) const {
+  kv::Compression::Rules rules = compression_.rules();
+  rules.excluded = origin_->excluded;
+  Result<void> done = restorer.set_compression(std::move(rules));
+  for (const kv::Compression::Held& held : compression_.held()) {
+    if (done)
+      done = restorer.add_dictionary(held.dictionary->number(), held.dictionary->bytes().view());
+  }
+  return done;
 }
 
 kv::LeaseId KeySet::lease(std::uint64_t source_id, std::uint64_t ttl_ms) {
@@ -117,8 +161,7 @@ Result<kv::Store> KeySet::to_store(const kv::Settings& settings) const {
                                 .next_session = origin_ ? origin_->next_session : kv::SessionId(1),
                                 .settings = settings});
   if (origin_ && settings.has(kv::Capability::kCompression)) {
-    if (const auto set = restorer.set_compression({.excluded = origin_->excluded}); !set)
-      return std::unexpected(set.error());
+    if (const auto set = restore_compression(restorer); !set) return std::unexpected(set.error());
   }
   // A lease that exists only for its key is left out if the key was skipped or replaced.
   std::set<kv::LeaseId> unused;

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,6 +11,7 @@
 #include "core/base/result.h"
 #include "core/kv/store/store.h"
 #include "core/storage/snapshot_codec.h"
+#include "io/compression/value_compressor.h"
 
 namespace anchor::io {
 
@@ -57,6 +59,15 @@ class KeySet {
   bool has_database() const { return has_database_; }
   void set_has_database() { has_database_ = true; }
   void set_origin(Origin origin) { origin_ = std::move(origin); }
+  // Call before reading, if the keys are only for to_store(). The values of a cluster that has held
+  // them compressed are then compressed again, since their plain size may exceed the memory.
+  void allow_compression() { allows_compression_ = true; }
+  bool may_compress() const;
+  // Call before adding keys, at most once. Trains a dictionary on the samples. Unless the plain
+  // values fit into the memory, those that should be plain get a retired dictionary without
+  // content, which they leave as far as the memory allows. Requires: may_compress().
+  void begin_compression(const std::map<std::string_view, std::string_view>& samples,
+                         bool plain_fits);
   // Call before each source: its lease ids are unrelated to those of earlier sources.
   void begin_source() { source_leases_.clear(); }
   // Records that the source had reached this revision.
@@ -79,6 +90,7 @@ class KeySet {
   Result<kv::Store> to_store(const kv::Settings& settings = {}) const;
 
  private:
+  Result<void> restore_compression(kv::Store::Restorer& restorer) const;
   Duration limited_ttl(std::uint64_t ttl_ms);
   Result<void> check_access(const kv::Settings& settings) const;
 
@@ -86,6 +98,10 @@ class KeySet {
   std::uint64_t level_;
   bool has_database_ = false;
   bool without_users_ = false;
+  bool allows_compression_ = false;
+  kv::Compression compression_;  // the rules and the dictionaries, without counts
+  std::shared_ptr<ValueCompressor> compressor_;
+  std::shared_ptr<ValueCompressor> retired_compressor_;
   Result<kv::Access> access_;
   std::optional<Origin> origin_;
   kv::Tree keys_;

@@ -60,4 +60,27 @@ std::string quota_remedy(const Cluster& cluster, const Status& status) {
   return raise + "; leave a margin: if values compress less than now, the memory is full first";
 }
 
+std::optional<std::string> shortage_for_plain_values(const Cluster& cluster, const HeldData& own) {
+  if (own.stored_bytes >= own.plain_bytes) return std::nullopt;
+  const auto room_of = [](const HeldData& held) {
+    if (held.stored_bytes >= held.plain_bytes) return held.memory_holds_bytes;
+    return ((held.memory_holds_bytes >> 20) + 1) * held.stored_bytes / held.plain_bytes << 20;
+  };
+  HeldData least = own;
+  for (const Member& member :
+       cluster.members() != nullptr ? cluster.members()->members : std::vector<Member>()) {
+    const Node* const node = cluster.node(member.id);
+    if (node == nullptr || !node->status || node->status->memory_holds_bytes.value_or(0) == 0)
+      continue;
+    const HeldData other{member.id, *node->status->memory_holds_bytes,
+                         node->status->store_bytes.value_or(0),
+                         node->status->stored_bytes.value_or(0)};
+    if (room_of(other) < room_of(least)) least = other;
+  }
+  if (own.plain_bytes <= room_of(least)) return std::nullopt;
+  return "without compression, the data grows from " + amount(own.stored_bytes) + " to " +
+         amount(own.plain_bytes) + ", but the memory of " + least.id + " holds " +
+         amount(room_of(least));
+}
+
 }  // namespace anchor::monitor

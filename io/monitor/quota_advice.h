@@ -16,4 +16,15 @@ std::optional<Finding> quota_finding(const Cluster& cluster);
 // Returns the recommended action. `status` is that of a node whose quota is too small.
 std::string quota_remedy(const Cluster& cluster, const Status& status);
 
+// A server's Status::memory_holds_bytes, and the two sizes of the data from which that follows.
+struct HeldData {
+  std::string id;
+  std::uint64_t memory_holds_bytes = 0;
+  std::uint64_t plain_bytes = 0;
+  std::uint64_t stored_bytes = 0;
+};
+// Names the member with the least memory, with the figures, if that is too little for the data
+// without compression; else nullopt. Members that have never answered are left out.
+std::optional<std::string> shortage_for_plain_values(const Cluster& cluster, const HeldData& own);
+
 }  // namespace anchor::monitor

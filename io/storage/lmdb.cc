@@ -227,8 +227,12 @@ Result<Lmdb> Lmdb::open(const std::string& path, Mode mode, const std::vector<st
   return lmdb;
 }
 
+std::size_t Lmdb::used_bytes() const {
+  return used_bytes_of(environment_.get());
+}
+
 bool Lmdb::needs_larger_map() const {
-  return used_bytes_of(environment_.get()) > map_bytes_of(environment_.get()) / 2;
+  return used_bytes() > map_bytes_of(environment_.get()) / 2;
 }
 
 Result<void> Lmdb::fit_map() {

@@ -114,6 +114,8 @@ class Lmdb {
   // Runs `body` on a snapshot. Keep it short: updates cannot reuse the pages that it holds.
   Result<void> view(const Body& body) const;
 
+  // Returns the size of the pages that were ever used, including free ones.
+  std::size_t used_bytes() const;
   // Returns whether the file has filled half of its address space.
   bool needs_larger_map() const;
   // Doubles the address space in that case. Requires: no update and no view is running.

@@ -75,30 +75,6 @@ codec::StableState any_state_of(const storage::StoredMember& stored) {
   return file ? file->state : codec::StableState{};
 }
 
-// Appends the items of `from` to `to`, beginning at the key `first`.
-Result<void> copy_bucket(const LmdbBucket& from, ByteView first, LmdbBucket to) {
-  Result<LmdbCursor> cursor = from.cursor();
-  if (!cursor) return std::unexpected(cursor.error());
-  Result<std::optional<LmdbItem>> item = first.empty() ? cursor->first() : cursor->seek(first);
-  for (; item && *item; item = cursor->next()) {
-    if (Result<void> done = to.append((*item)->key, (*item)->value); !done) return done;
-  }
-  if (!item) return std::unexpected(item.error());
-  return {};
-}
-
-// Returns whether the records from `first` on can be read and have at most `bytes` in total.
-bool records_fit(const LmdbBucket& logs, raft::Index first, std::uint64_t bytes) {
-  Result<LmdbCursor> cursor = logs.cursor();
-  if (!cursor) return false;
-  Result<std::optional<LmdbItem>> item = cursor->seek(to_big_endian(first.value()));
-  for (; item && *item; item = cursor->next()) {
-    if ((*item)->value.size() > bytes) return false;
-    bytes -= (*item)->value.size();
-  }
-  return item.has_value();
-}
-
 }  // namespace
 
 NumberBytes to_big_endian(std::uint64_t number) {
@@ -155,30 +131,6 @@ Result<void> write_whole_copy(const fs::path& directory, const File& database) {
     return failure("raft.db needs " + std::to_string(bytes) + " bytes of free disk space");
   const Result<File> copy = File::open(directory / kNewDatabaseFile, O_WRONLY | O_CREAT | O_EXCL);
   return copy ? copy_durably(database, *copy) : std::unexpected(copy.error());
-}
-
-bool write_smaller_copy(const fs::path& directory, const Lmdb& database, raft::Index first) {
-  constexpr std::uint64_t kSmallestFileBytes = 1 << 20;
-  // Later batches wait for the copy.
-  constexpr std::uint64_t kLargestCopyBytes = 256 << 20;
-  std::error_code error;
-  const std::uint64_t file_bytes = fs::file_size(directory / kDatabaseFile, error);
-  const Result<VolumeBytes> volume = volume_of(directory);
-  if (error || !volume || file_bytes < kSmallestFileBytes) return false;
-  // A record takes up to twice its size in the file.
-  const std::uint64_t limit = std::min({file_bytes / 3, volume->free / 3, kLargestCopyBytes});
-  const Result<void> copied = database.view([&](const LmdbTransaction& from) -> Result<void> {
-    if (!records_fit(from.bucket(kLogs), first, limit)) return failure("the log is too large");
-    Result<Lmdb> copy = open_database(directory, kNewDatabaseFile, Lmdb::Mode::kCreate);
-    if (!copy) return std::unexpected(copy.error());
-    return copy->update([&](const LmdbTransaction& to) {
-      Result<void> done = copy_bucket(from.bucket(kStable), {}, to.bucket(kStable));
-      if (done)
-        done = copy_bucket(from.bucket(kLogs), to_big_endian(first.value()), to.bucket(kLogs));
-      return done;
-    });
-  });
-  return copied.has_value();
 }
 
 Result<std::vector<storage::StoredRecord>> read_records(const Lmdb& database, raft::Index first,
@@ -264,7 +216,8 @@ Result<storage::StoredMember> read_member(const fs::path& directory, const Lmdb&
 
 Result<std::optional<WriteAheadFile::Move>> read_write_ahead(const fs::path& directory,
                                                              const Lmdb& database,
-                                                             storage::StoredMember& stored) {
+                                                             storage::StoredMember& stored,
+                                                             CutRecords cut) {
   std::optional<wal::Note> note = wal::Note();
   const Result<void> viewed = database.view([&](const LmdbTransaction& from) -> Result<void> {
     const auto found = from.bucket(kStable).get(as_bytes(kWriteAheadKey));
@@ -285,8 +238,15 @@ Result<std::optional<WriteAheadFile::Move>> read_write_ahead(const fs::path& dir
 
   const wal::Changes changes = wal::changes_of(contents->items);
   std::vector<storage::StoredRecord> newest;
-  for (const wal::Item& record : changes.records)
-    newest.push_back({record.index, Bytes::copy_of(record.bytes)});
+  if (cut == CutRecords::kSkip && changes.compact_to > stored.discarded_index &&
+      kv::level_has(stored.features.level, kv::Capability::kLongLog)) {
+    stored.discarded_index = changes.compact_to;
+    stored.records = records_after(database, stored.discarded_index);
+  }
+  for (const wal::Item& record : changes.records) {
+    if (record.index > stored.discarded_index)
+      newest.push_back({record.index, Bytes::copy_of(record.bytes)});
+  }
   stored.records = [older = std::move(stored.records),
                     newer = storage::records_in_memory(std::move(newest))](const auto& take) {
     const Result<void> taken = older(take);

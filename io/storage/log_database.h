@@ -63,11 +63,7 @@ Result<void> write_new_database(const std::filesystem::path& directory,
 Result<void> install_new_database(const std::filesystem::path& directory);
 // Removes a database that was not completed.
 Result<void> remove_new_database(const std::filesystem::path& directory);
-// Copies the database to a temporary name, without the records before `first`. Returns false if
-// the copy would save little space, would take long, or has failed.
-bool write_smaller_copy(const std::filesystem::path& directory, const Lmdb& database,
-                        raft::Index first);
-// Copies the open file of a database, which may have been deleted, to the same temporary name.
+// Copies the open file of a database, which may have been deleted, to the temporary name.
 // Requires: no transaction writes meanwhile.
 Result<void> write_whole_copy(const std::filesystem::path& directory, const File& database);
 
@@ -81,11 +77,14 @@ std::vector<raft::Entry> decode_records(raft::ClusterId cluster_id, raft::Index 
 // The result reads its records from `database` when they are wanted.
 Result<storage::StoredMember> read_member(const std::filesystem::path& directory,
                                           const Lmdb& database);
+enum class CutRecords : std::uint8_t { kRead, kSkip };
 // Adds the contents of the write-ahead file to `stored`. Returns the move that retires the file;
-// nullopt if the database needs none.
+// nullopt if the database needs none. The records that the file's cut has made obsolete still help
+// if the newest snapshot is damaged.
 Result<std::optional<WriteAheadFile::Move>> read_write_ahead(const std::filesystem::path& directory,
                                                              const Lmdb& database,
-                                                             storage::StoredMember& stored);
+                                                             storage::StoredMember& stored,
+                                                             CutRecords cut = CutRecords::kRead);
 
 Result<void> put_stable_state(const LmdbTransaction& transaction, const codec::StableState& state);
 Result<void> put_contradicted(const LmdbTransaction& transaction, const raft::PersistBatch& batch);

@@ -96,17 +96,19 @@ Result<LoadedMember> load_member(const std::string& directory, const LogStoreOpe
   if (!database) return std::unexpected(database.error());
   Result<storage::StoredMember> stored = db::read_member(directory, *database);
   if (!stored) return std::unexpected(stored.error());
-  auto replayed = db::read_write_ahead(directory, *database, *stored);
+  const raft::Index discarded = stored->discarded_index;
+  auto replayed = db::read_write_ahead(
+      directory, *database, *stored, opening.mends ? db::CutRecords::kRead : db::CutRecords::kSkip);
   if (!replayed) return std::unexpected(replayed.error());
   if (opening.doubts_torn_commit && repair::doubts_last_commit(*stored))
     return storage::refusal("the last commit in raft.wal is incomplete", Error::Kind::kTornCommit);
   stored->expected_id = opening.expected_id;
-  const raft::Index discarded = stored->discarded_index;
+  const raft::Index skipped = stored->discarded_index;
   if (opening.mends) repair::add_mends(*stored, *opening.mends);
   SnapshotFiles snapshots = SnapshotFiles::for_reading(directory);
   auto member = storage::recover(*stored, snapshots, {.tail_bytes = LogStore::kTailBytes});
   if (!member) return std::unexpected(member.error());
-  return LoadedMember{*std::move(member), *std::move(replayed), discarded,
+  return LoadedMember{*std::move(member), *std::move(replayed), discarded, skipped,
                       opening.mends.value_or(repair::Mends())};
 }
 
@@ -128,6 +130,8 @@ LogStore::LogStore(std::string directory, Lmdb database, File database_file, Har
       stable_(storage::stable_state_of(recovered)),
       last_index_(recovered.last_index()),
       obsolete_(obsolete),
+      cut_(std::max(obsolete.last(), recovered.base.index)),
+      committed_(recovered.commit_index),
       format_(recovered.features.level) {}
 
 LogStore::~LogStore() {
@@ -208,6 +212,10 @@ Result<OpenedLogStore> LogStore::count_start(const DataDirectory& directory, Loa
         if (const auto& move = loaded.write_ahead) {
           Result<void> done =
               db::put_changes(transaction, wal::changes_of(move->items), move->note);
+          if (done && loaded.skipped_index > loaded.discarded_index) {
+            obsolete.add(loaded.skipped_index);
+            done = obsolete.remove_some(transaction, member.raft.features.level, {});
+          }
           if (!done) return done;
         }
         return put_recovered(transaction, member, loaded.mends, obsolete);
@@ -301,7 +309,9 @@ Result<void> LogStore::write_log(std::span<const raft::PersistBatch> batches) {
 
 Result<void> LogStore::tend_files(std::span<const raft::PersistBatch> batches) {
   Result<void> done;
-  if (std::ranges::any_of(batches, &raft::PersistBatch::shrink)) done = shrink();
+  if (std::ranges::any_of(batches, &raft::PersistBatch::shrink))
+    done = shrink(std::ranges::any_of(
+        batches, [](const auto& each) { return each.shrink && each.compact_to; }));
   if (done && std::ranges::any_of(batches, &raft::PersistBatch::renews_small_files))
     done = renew_small_files();
   return done ? fit_write_ahead_file() : done;
@@ -349,15 +359,23 @@ Result<void> LogStore::update(const Lmdb::Body& body) {
       return fitted;
     }
   }
-  return database_.update(body);
+  Result<void> updated = database_.update(body);
+  database_bytes_.store(database_.used_bytes(), std::memory_order_relaxed);
+  return updated;
 }
 
 Result<void> LogStore::write(std::span<const raft::PersistBatch> batches) {
-  if (!write_ahead_) return write_to_database(batches, std::nullopt);
   const ObsoleteRecords::Appended appended = appended_by(batches);
   const auto began = std::chrono::steady_clock::now();
-  Result<void> written = write_ahead_or_not(batches, syncs_slowly_ || !skips_write_ahead(appended));
+  Result<void> written =
+      write_ahead_ ? write_ahead_or_not(batches, syncs_slowly_ || !skips_write_ahead(appended))
+                   : write_to_database(batches, std::nullopt);
   syncs_slowly_ = shows_slow_syncs(std::chrono::steady_clock::now() - began, appended.bytes);
+  for (const raft::PersistBatch& batch : batches) {
+    if (batch.compact_to) cut_ = std::max(cut_.load(), *batch.compact_to);
+    if (written && batch.commit_index)
+      committed_.store(*batch.commit_index, std::memory_order_release);
+  }
   return written;
 }
 
@@ -438,14 +456,6 @@ Result<void> LogStore::write_batch(const LmdbTransaction& transaction,
   return db::append_entries(logs, cluster_id_, batch.entries);
 }
 
-// Replaces the database by a copy without unused pages, because LMDB never shortens its file. Both
-// files hold all committed batches, so a crash may leave either one.
-Result<void> LogStore::shrink() {
-  if (!db::write_smaller_copy(directory_, database_, obsolete_.last().next()))
-    return db::remove_new_database(directory_);
-  return use_new_database();
-}
-
 // Replaces the database by one with the last batch, which includes all earlier ones. Does not read
 // the old file.
 Result<void> LogStore::rewrite(std::span<const raft::PersistBatch> batches) {
@@ -460,7 +470,7 @@ Result<void> LogStore::rewrite(std::span<const raft::PersistBatch> batches) {
   }
   format_ = whole.features.value().level;
   obsolete_ = ObsoleteRecords(cluster_id_, {});
-  last_index_ = whole.compact_to.value();
+  cut_ = last_index_ = whole.compact_to.value();
   Result<void> done = db::write_new_database(directory_, stable, [&](const auto& transaction) {
     Result<void> put = db::put_changes(transaction, {}, note);
     if (put) put = db::put_features(transaction, whole);
@@ -490,6 +500,7 @@ Result<void> LogStore::use_new_database() {
     return failure(database_path() + " has vanished", Error::Kind::kMissing);
   if (!reopened) return std::unexpected(reopened.error());
   database_ = *std::move(reopened);
+  database_bytes_ = database_.used_bytes();
   return {};
 }
 
@@ -553,6 +564,59 @@ Result<void> LogStore::empty_write_ahead_file() {
 Result<void> LogStore::retire_write_ahead_file() {
   const Result<void> emptied = empty_write_ahead_file();
   return emptied ? WriteAheadFile::remove(directory_) : emptied;
+}
+
+// --- Shrinking ----------------------------------------------------------------------------------
+
+Result<SmallerCopy> LogStore::begin_copy() const {
+  const std::lock_guard lock(commit_mutex_);
+  if (broken_ || !find_missing().empty()) return failure("a file has vanished or failed");
+  return SmallerCopy::begin(directory_, cut_);
+}
+
+Result<bool> LogStore::continue_copy(SmallerCopy& copy) const {
+  const std::shared_lock lock(map_mutex_);
+  if (!database_.is_open() || copy.is_lost() || copy.cut() != cut_.load()) return false;
+  return copy.add_part(database_, committed_.load(std::memory_order_acquire));
+}
+
+// The next start removes a file that stays.
+void LogStore::abandon_copy(const SmallerCopy& copy) const {
+  const std::lock_guard lock(commit_mutex_);
+  if (!copy.is_lost()) static_cast<void>(db::remove_new_database(directory_));
+}
+
+std::future<LogStore::ShrinkResult> LogStore::offer_copy(SmallerCopy copy, bool purges) {
+  const std::lock_guard lock(commit_mutex_);
+  return offered_.emplace(std::move(copy), purges).result.get_future();
+}
+
+Result<void> LogStore::shrink(bool cuts) {
+  if (std::optional<OfferedCopy> offered = std::exchange(offered_, std::nullopt)) {
+    if (!offered->copy.is_lost() && offered->copy.cut() == cut_.load())
+      return shrink_to(*std::move(offered));
+    offered->result.set_value(std::nullopt);
+    // Only a full disk, which asks with each cut, is worth making the commits wait.
+    if (!cuts) return db::remove_new_database(directory_);
+  }
+  if (!SmallerCopy::pays_at_once(directory_, database_, cut_))
+    return db::remove_new_database(directory_);
+  Result<SmallerCopy> copy = SmallerCopy::begin(directory_, cut_);
+  return copy ? shrink_to({*std::move(copy)}) : db::remove_new_database(directory_);
+}
+
+// The batch has emptied the write-ahead file. Both databases then hold all committed batches, so a
+// crash may leave either one. A copy that fails is no failure of the log.
+Result<void> LogStore::shrink_to(OfferedCopy offered) {
+  if (const Result<void> copied = offered.copy.finish(database_); !copied) {
+    offered.result.set_value(std::unexpected(copied.error()));
+    return db::remove_new_database(directory_);
+  }
+  Shrunk shrunk{RemovedFile::hold(database_path())};
+  Result<void> done = use_new_database();
+  if (done && offered.purges) done = retire_write_ahead_file();
+  offered.result.set_value(done ? ShrinkResult(std::move(shrunk)) : std::unexpected(done.error()));
+  return done;
 }
 
 // --- Files that vanish --------------------------------------------------------------------------

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <atomic>
+#include <future>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -22,6 +24,8 @@
 #include "io/storage/lmdb.h"
 #include "io/storage/lmdb_check.h"
 #include "io/storage/obsolete_records.h"
+#include "io/storage/removed_file.h"
+#include "io/storage/smaller_copy.h"
 #include "io/storage/write_ahead_file.h"
 
 namespace anchor::io {
@@ -40,7 +44,8 @@ struct LogStoreOpening {
 struct LoadedMember {
   storage::RecoveredMember recovered;
   std::optional<WriteAheadFile::Move> write_ahead;
-  raft::Index discarded_index;
+  raft::Index discarded_index;  // as in the database
+  raft::Index skipped_index;    // later, if the write-ahead file has cut the log
   repair::Mends mends;
 };
 
@@ -110,12 +115,35 @@ class LogStore {
   // thread may commit meanwhile.
   std::vector<raft::Entry> read_entries(raft::Index first, raft::Index last) const;
 
+  const std::string& directory() const { return directory_; }
+  // Returns the size of raft.db. Never waits for the disk.
+  std::uint64_t database_bytes() const { return database_bytes_.load(std::memory_order_relaxed); }
+  // With these, another thread prepares a smaller database while commits go on.
+  Result<SmallerCopy> begin_copy() const;
+  // Returns whether to call it again.
+  Result<bool> continue_copy(SmallerCopy& copy) const;
+  void abandon_copy(const SmallerCopy& copy) const;
+  // The next batch with `shrink` puts the copy in place, and if it `purges`, also replaces the
+  // write-ahead file. The result then has the old database if that is large; nullopt if the log was
+  // cut meanwhile.
+  struct Shrunk {
+    std::optional<RemovedFile> old_database;
+  };
+  using ShrinkResult = Result<std::optional<Shrunk>>;
+  std::future<ShrinkResult> offer_copy(SmallerCopy copy, bool purges);
+
   // These two read from the disk while another thread may commit. They return what is damaged, or
   // an empty text, which they also do for a missing file. The first delays commits.
   std::string check_small_files() const;
   std::string scan_database(LmdbScan& scan) const;
 
  private:
+  struct OfferedCopy {
+    SmallerCopy copy;
+    bool purges = false;
+    std::promise<ShrinkResult> result{};
+  };
+
   LogStore(std::string directory, Lmdb database, File database_file, HardStateCopy copy,
            ObsoleteRecords obsolete, const raft::Recovered& recovered);
 
@@ -129,7 +157,8 @@ class LogStore {
   Result<void> write_batch(const LmdbTransaction& transaction, const raft::PersistBatch& batch);
   Result<void> put_commit_index(const LmdbTransaction& transaction,
                                 std::span<const raft::PersistBatch> batches) const;
-  Result<void> shrink();
+  Result<void> shrink(bool cuts);
+  Result<void> shrink_to(OfferedCopy offered);
   Result<void> rewrite(std::span<const raft::PersistBatch> batches);
   Result<void> use_new_database();
   Result<void> renew_small_files();
@@ -157,6 +186,11 @@ class LogStore {
   codec::StableState stable_;  // as stored in both copies
   raft::Index last_index_;
   ObsoleteRecords obsolete_;
+  // Of the committed batches. `obsolete_` and the database learn them from the write-ahead file.
+  std::atomic<raft::Index> cut_;
+  std::atomic<raft::Index> committed_;
+  std::atomic<std::uint64_t> database_bytes_ = database_.used_bytes();
+  std::optional<OfferedCopy> offered_;
   std::uint64_t format_;
   bool syncs_slowly_ = false;  // then a second sync costs more than writing entries twice
   std::optional<Error> broken_;

@@ -143,7 +143,7 @@ void SnapshotBackups::go_on(const std::shared_ptr<Preparation>& preparation) {
         do {
           preparation->outcome = preparation->step();
         } while (!preparation->outcome && Rests::Clock::now() - began < kJobTime);
-        rests_.rest_after(began);
+        rests_.rest_after(began, Rests::kLong);
       },
       [this, preparation] {
         if (!preparation->outcome) return go_on(preparation);

@@ -20,19 +20,22 @@ SnapshotWorker::SnapshotWorker(uv_loop_t* loop, const SnapshotFiles& files,
       receiving_(loop) {}
 
 void SnapshotWorker::rest_after(std::chrono::steady_clock::time_point began) const {
-  if (!hurries_.load(std::memory_order_relaxed)) rests_.rest_after(began);
+  if (!hurries_.load(std::memory_order_relaxed)) rests_.rest_after(began, Rests::kShort);
 }
 
 template <typename Steps>
 auto SnapshotWorker::carry_out(Steps& steps, bool saves) -> decltype(steps.step()) {
-  while (!stop_) {
-    const auto began = std::chrono::steady_clock::now();
+  // A sleep may take much longer than it should, so it must not follow each tiny step.
+  constexpr Duration kLeastWork = 4ms;
+  for (auto began = Rests::Clock::now(); !stop_;) {
     if (saves && abandons_save_) {
       return failure("the values that were written meanwhile do not fit into memory");
     }
     auto done = steps.step();
     if (!done || *done) return done;
-    if (saves) rest_after(began);
+    if (!saves || Rests::Clock::now() - began < kLeastWork) continue;
+    rest_after(began);
+    began = Rests::Clock::now();
   }
   return std::nullopt;
 }
@@ -130,6 +133,16 @@ void SnapshotWorker::receive(raft::InstallSnapshot request) {
             SnapshotWritten{part->file, received_->receive.received_bytes(), part->offset});
         if (**taken && received_->receive.complete()) verify();
       });
+}
+
+void SnapshotWorker::drop_received() {
+  receiving_.run(
+      [this] {
+        received_.reset();
+        // The file seldom exists.
+        static_cast<void>(receiving_files_.remove(storage::kReceivedPart));
+      },
+      [] {});
 }
 
 void SnapshotWorker::verify() {

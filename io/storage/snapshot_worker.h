@@ -67,6 +67,8 @@ class SnapshotWorker {
   void scrub(kv::Store store);
   void read(raft::SnapshotChunk chunk);
   void receive(raft::InstallSnapshot part);
+  // Removes a leader's unfinished snapshot. A transfer in progress begins again.
+  void drop_received();
   void keep(std::vector<raft::LogPosition> positions);
 
   // Cancels all work. Calls `closed` when no thread works for this object.

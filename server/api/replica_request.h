@@ -57,6 +57,7 @@ struct ReplicaRequest {
   AnswerOptions answer;
   // Set if the client prefers a redirect to the leader: the target for it.
   std::optional<std::string> redirect_target{};
+  bool expands_values = false;  // and is refused if they do not fit into the memory
 };
 
 // Returns a write whose answer and errors are JSON.

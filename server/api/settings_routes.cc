@@ -11,7 +11,11 @@
 namespace anchor::server {
 
 std::expected<ReplicaRequest, ApiError> parse_change_settings(const io::HttpRequest& request,
-                                                              const HttpTarget& /*target*/) {
+                                                              const HttpTarget& target) {
+  bool forced = false;
+  for (const QueryParameter& parameter : target.parameters) {
+    if (auto error = read_flag(parameter, forced)) return std::unexpected(*std::move(error));
+  }
   auto fields = read_json_body(request);
   if (!fields) return std::unexpected(std::move(fields.error()));
   kv::ChangeSettings change;
@@ -40,7 +44,9 @@ std::expected<ReplicaRequest, ApiError> parse_change_settings(const io::HttpRequ
   const bool needs_compression = named("compression") != change.values.end();
   const bool needs_etcd_rules = named("etcd_rules") != change.values.end();
   if (auto error = fields->error()) return std::unexpected(*std::move(error));
+  const bool expands_values = needs_compression && named("compression")->value == 0;
   ReplicaRequest write = json_write(std::move(change));
+  write.expands_values = expands_values && !forced;
   write.answer.needs_compression = needs_compression;
   write.answer.needs_etcd_rules = needs_etcd_rules;
   write.answer.changes_settings = true;

@@ -78,4 +78,18 @@ io::HttpResponse render_log(LogRequests::Answer answer) {
   return response;
 }
 
+io::HttpResponse render_purge(const PurgeRequests::Answer& answer) {
+  if (!answer) return render_error(answer.error(), ErrorStyle::kJson);
+  io::HttpResponse response =
+      json_answer({{"node_id", answer->node_id},
+                   {"revision", answer->revision.value()},
+                   {"compacted_revision", answer->compacted_revision.value()},
+                   {"history_from", answer->history_from.value()},
+                   {"dictionaries", answer->dictionaries},
+                   {"sessions", answer->sessions},
+                   {"other_files", answer->other_files}});
+  response.add_header("Cache-Control", "no-store");
+  return response;
+}
+
 }  // namespace anchor::server

@@ -3,6 +3,7 @@
 #include "io/http/http_message.h"
 #include "server/requests/request_parts.h"
 #include "server/streams/log_requests.h"
+#include "server/streams/purge_requests.h"
 #include "server/streams/snapshot_requests.h"
 
 namespace anchor::server {
@@ -18,5 +19,9 @@ io::HttpResponse render_snapshot(const SnapshotRequest& request,
 std::expected<LogRequest, ApiError> parse_log_request(const io::HttpRequest& request,
                                                       const HttpTarget& target);
 io::HttpResponse render_log(LogRequests::Answer answer);
+
+// POST /purge
+struct PurgeRequest {};
+io::HttpResponse render_purge(const PurgeRequests::Answer& answer);
 
 }  // namespace anchor::server

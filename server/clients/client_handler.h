@@ -6,6 +6,7 @@
 #include "core/base/caller.h"
 #include "io/http/http_connection.h"
 #include "server/clients/client_name.h"
+#include "server/node/node_compression.h"
 #include "server/routes/audited_requests.h"
 #include "server/routes/routes.h"
 
@@ -22,7 +23,8 @@ class ClientHandler {
   virtual void audit(std::uint64_t connection, const Caller& caller, const std::string& what,
                      Audited subject) = 0;
   // Must lead to one answer under `ticket`, now or later.
-  virtual void handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& caller) = 0;
+  virtual void handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& caller,
+                      PreparedValues&& values) = 0;
 
   // After handle() for a gRPC stream: its next message, and the end of its messages.
   virtual void stream_message(io::HttpTicket ticket, etcd::Decoded&& message) = 0;

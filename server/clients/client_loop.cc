@@ -202,8 +202,9 @@ void ClientLoop::handle(const io::HttpRequest& request, io::HttpTicket ticket) {
   if (const auto* call = std::get_if<etcd::Request>(&parsed))
     client.uses_grpc = call->form == etcd::Form::kGrpc;
   caller->sender = {client.number, ticket.connection, ticket.sequence, client.uses_grpc};
+  PreparedValues values = compressor_.prepare(parsed);
   side_.to_main().call(&ClientHandler::handle, &context_.handler, std::move(parsed), ticket,
-                       *caller);
+                       *caller, std::move(values));
 }
 
 void ClientLoop::abandoned(io::HttpTicket ticket) {

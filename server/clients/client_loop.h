@@ -13,6 +13,7 @@
 #include "io/loop/side_loop.h"
 #include "io/serving/http_server.h"
 #include "server/clients/client_handler.h"
+#include "server/clients/request_compressor.h"
 #include "server/requests/responder.h"
 #include "server/routes/request_times.h"
 
@@ -52,6 +53,7 @@ class ClientLoop final : public io::HttpHandler {
     respond(ticket, render());
   }
   void set_leader(const std::optional<LeaderInfo>& leader) { leader_ = leader; }
+  void set_compression(const kv::Compression& compression) { compressor_.follow(compression); }
 
  private:
   // An admission that also holds for later requests of its connection with the same credentials.
@@ -129,6 +131,7 @@ class ClientLoop final : public io::HttpHandler {
   // By client, until the next flush.
   std::unordered_map<std::uint64_t, std::pair<ClientName, io::HttpTraffic>> traffic_;
   std::optional<LeaderInfo> leader_;
+  RequestCompressor compressor_;
   // The admission of the request that is being taken, until handle().
   std::optional<Admission> admission_;
   bool requesting_admission_ = false;

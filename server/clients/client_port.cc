@@ -188,6 +188,15 @@ void ClientPort::set_leader(const std::optional<LeaderInfo>& leader) {
   for (const auto& lane : lanes_) lane->call(&ClientLoop::set_leader, leader);
 }
 
+void ClientPort::set_compression(const kv::Compression& compression) {
+  if (!context_.threaded ||
+      (compression.current() == dictionary_ && compression.rules() == compression_rules_))
+    return;
+  dictionary_ = compression.current();
+  compression_rules_ = compression.rules();
+  for (const auto& lane : lanes_) lane->call(&ClientLoop::set_compression, compression);
+}
+
 void ClientPort::flush() {
   if (!context_.threaded) return lanes_.front()->clients.http().flush();
   for (const auto& lane : lanes_) {

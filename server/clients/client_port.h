@@ -73,6 +73,8 @@ class ClientPort final : public Responder {
   void answer(io::HttpTicket ticket, Outcome&& outcome, AnswerOptions&& options);
   // Sets the leader that later calls of answer() name in errors.
   void set_leader(const std::optional<LeaderInfo>& leader);
+  // Lets the I/O threads compress values by these rules.
+  void set_compression(const kv::Compression& compression);
   // Sends the output of a turn of the loop. May call the handler.
   void flush();
   // Returns whether flush() has left work for the next turn.
@@ -108,6 +110,9 @@ class ClientPort final : public Responder {
   std::vector<std::unique_ptr<io::TcpListener>> listeners_;
   std::uint64_t accepted_count_ = 0;
   std::optional<LeaderInfo> leader_;
+  // As the I/O threads know them.
+  kv::SharedDictionary dictionary_;
+  kv::Compression::Rules compression_rules_;
   bool allows_plain_ = true;
   bool serves_grpc_ = true;
 };

@@ -7,6 +7,7 @@
 
 #include "core/base/program_version.h"
 #include "io/loop/loop_handles.h"
+#include "io/monitor/quota_advice.h"
 #include "server/node/node_metrics.h"
 #include "server/process/system.h"
 
@@ -42,6 +43,7 @@ HttpService::MemberParts::MemberParts(HttpService& service, Node& node,
       watches(service.loop_, pump, service.http_),
       snapshots(service.loop_, node, service.log_),
       entries(service.loop_, node),
+      purges(service.loop_, node),
       calls(service.loop_, node, service.http_, watches, snapshots, entries,
             std::bind_front(&HttpService::deny, &service)),
       monitor(node, transport, service.passwords_.known(), *service.backups_,
@@ -57,6 +59,7 @@ void HttpService::set_node(Node& node, io::PeerTransport& transport,
 }
 
 void HttpService::tick() {
+  if (member_) member_->purges.tick();
   if (!is_member()) return;
   const Instant now = boottime_now();
   if (now - accounted_at_ > 1s - ClusterMonitor::kTickInterval / 2) {
@@ -134,6 +137,7 @@ void HttpService::turn(Instant now) {
   if (node_ != nullptr) {
     rule_warnings_.follow(*node_);
     puts_.follow(node_->store().history());
+    http_.set_compression(node_->store().compression());
     events_.check_rights(node_->access());
   }
   events_.turn(now);
@@ -154,7 +158,9 @@ void HttpService::begin_drain() {
   http_.begin_drain();
   events_.end();
   etcd_->begin_drain();
-  if (member_) member_->calls.end_waits();
+  if (!member_) return;
+  member_->calls.end_waits();
+  member_->purges.end();
 }
 
 void HttpService::close(std::function<void()> closed) {
@@ -165,14 +171,18 @@ void HttpService::close(std::function<void()> closed) {
   member_->calls.stop();
   io::close_parts({[this](auto done) { member_->snapshots.close(std::move(done)); },
                    [this](auto done) { member_->entries.close(std::move(done)); },
+                   [this](auto done) { member_->purges.close(std::move(done)); },
                    [this](auto done) { backups_->close(std::move(done)); },
                    [this](auto done) { http_.close(std::move(done)); }},
                   std::move(closed));
 }
 
-void HttpService::handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& by) {
+void HttpService::handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& by,
+                         PreparedValues&& values) {
   caller_ = by;
+  if (node_ != nullptr) node_->compression().set_prepared(&values);
   std::visit([&](auto& kind) { answer(std::move(kind), ticket); }, request);
+  if (node_ != nullptr) node_->compression().set_prepared(nullptr);
 }
 
 ApiError HttpService::deny(io::HttpTicket ticket, const Caller& caller, const kv::Denied& denied) {
@@ -207,6 +217,15 @@ void HttpService::answer(ReplicaRequest&& request, io::HttpTicket ticket) {
   }
   if (request.answer.large && http_.crowded(caller_)) {
     return http_.respond(ticket, render_error(clients_too_slow(), request.answer.error_style));
+  }
+  if (request.expands_values) {
+    const kv::Store& store = node_->store();
+    const auto shortage = monitor::shortage_for_plain_values(
+        member_->monitor.cluster(),
+        {id_, memory_holds_bytes(*node_), store.size_bytes(), store.stored_bytes()});
+    if (shortage && store.settings().compresses())
+      return http_.respond(ticket,
+                           render_error(plain_values_do_not_fit(*shortage), ErrorStyle::kJson));
   }
   member_->calls.take(std::move(request), ticket, caller_);
 }
@@ -363,6 +382,24 @@ void HttpService::answer(const SnapshotRequest& request, io::HttpTicket ticket) 
   if (!error && request.wants_file && http_.crowded(caller_)) error = clients_too_slow();
   if (!error) return member_->calls.take(request, ticket, caller_);
   http_.respond(ticket, render_error(*error, ErrorStyle::kJson));
+}
+
+// Reads first, so that this server has applied the delete and the compaction.
+void HttpService::answer(PurgeRequest /*request*/, io::HttpTicket ticket) {
+  const auto fail = [this, ticket](const ApiError& error) {
+    http_.respond(ticket, render_error(error, ErrorStyle::kJson));
+  };
+  if (const auto error = takes_no_requests()) return fail(*error);
+  const auto purge_after = [this, ticket, fail, caller = caller_](Outcome&& read) {
+    if (!std::holds_alternative<ReadDone>(read))
+      return http_.answer(ticket, std::move(read), {.error_style = ErrorStyle::kJson});
+    if (const auto denied = node_->access().check(caller, kv::Right::kOperate))
+      return fail(deny(ticket, caller, *denied));
+    member_->purges.take([this, ticket](const PurgeRequests::Answer& purged) {
+      http_.respond(ticket, render_purge(purged));
+    });
+  };
+  node_->submit(Read{.of = std::string()}, Caller::server(caller_.sender), purge_after);
 }
 
 void HttpService::answer(const LogRequest& request, io::HttpTicket ticket) {

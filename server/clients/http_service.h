@@ -21,6 +21,7 @@
 #include "server/node/node.h"
 #include "server/process/server_log.h"
 #include "server/routes/routes.h"
+#include "server/streams/purge_requests.h"
 
 namespace anchor::server {
 
@@ -75,6 +76,7 @@ class HttpService final : public ClientHandler {
     WatchStreams watches;
     SnapshotRequests snapshots;
     LogRequests entries;
+    PurgeRequests purges;
     ReplicaCalls calls;
     ClusterMonitor monitor;
   };
@@ -85,7 +87,8 @@ class HttpService final : public ClientHandler {
   }
   void audit(std::uint64_t connection, const Caller& by, const std::string& what,
              Audited subject) override;
-  void handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& by) override;
+  void handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& by,
+              PreparedValues&& values) override;
   void stream_message(io::HttpTicket ticket, etcd::Decoded&& message) override {
     etcd_->take_message(ticket, std::move(message));
   }
@@ -114,6 +117,7 @@ class HttpService final : public ClientHandler {
   void answer(const HealthRequest& request, io::HttpTicket ticket);
   void answer(MetricsRequest request, io::HttpTicket ticket);
   void answer(const SnapshotRequest& request, io::HttpTicket ticket);
+  void answer(PurgeRequest request, io::HttpTicket ticket);
   void answer(const LogRequest& request, io::HttpTicket ticket);
   void answer(const BackupReportRequest& request, io::HttpTicket ticket);
   void answer(const RetireBackupRequest& request, io::HttpTicket ticket);

@@ -52,6 +52,8 @@ Node::Node(uv_loop_t* loop, const Options& options, io::DataDirectory& directory
              std::bind_front(&Node::mend, this)),
       help_(loop, raft(), *store_, snapshots_.files(),
             [this](Input input) { take(std::move(input)); }),
+      shrinker_(loop, *store_, replica_, snapshots_.rests(), log,
+                [this](Input input) { take(std::move(input)); }),
       removals_(loop),
       peers_(replica_, transport, options.advertise),
       deadline_timer_(loop, [this] { due_ = true; }),
@@ -255,6 +257,7 @@ void Node::tick() {
   // The removal of this server was logged when it happened.
   if (!removed()) log_.report_no_leader(no_leader(), raft());
   snapshots_.retry_postponed();
+  if (!files_.are_missing()) shrinker_.tick(boottime_now());
 }
 
 void Node::close(std::function<void()> closed) {
@@ -273,6 +276,7 @@ void Node::close(std::function<void()> closed) {
                    [this](auto done) { scrub_.close(std::move(done)); },
                    [this](auto done) { compression_.close(std::move(done)); },
                    [this](auto done) { help_.close(std::move(done)); },
+                   [this](auto done) { shrinker_.close(std::move(done)); },
                    [this](auto done) { removals_.stop(std::move(done)); },
                    [this](auto done) { disk_watch_.close(std::move(done)); }},
                   std::move(closed));

@@ -19,6 +19,7 @@
 #include "io/storage/disk_writer.h"
 #include "io/storage/log_reader.h"
 #include "io/storage/log_store.h"
+#include "server/node/log_shrinker.h"
 #include "server/node/node_compression.h"
 #include "server/node/node_files.h"
 #include "server/node/node_help.h"
@@ -124,10 +125,13 @@ class Node {
   const NodeRequests& requests() const { return requests_; }
   NodePeers& peers() { return peers_; }
   const NodePeers& peers() const { return peers_; }
+  NodeSnapshots& snapshots() { return snapshots_; }
   const NodeSnapshots& snapshots() const { return snapshots_; }
   const NodeFiles& files() const { return files_; }
   const NodeScrub& scrub() const { return scrub_; }
   NodeHelp& help() { return help_; }
+  LogShrinker& shrinker() { return shrinker_; }
+  NodeCompression& compression() { return compression_; }
   const NodeMemory& memory() const { return memory_; }
   const StepMeters& meters() const { return meters_; }
   const io::LogStore& log_store() const { return *store_; }
@@ -170,6 +174,7 @@ class Node {
   io::DiskWatch disk_watch_;
   NodeScrub scrub_;
   NodeHelp help_;
+  LogShrinker shrinker_;
   io::WorkLane removals_;
   NodePeers peers_;
 

@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "core/base/crc32c.h"
 #include "core/kv/store/recompression.h"
 #include "io/compression/dictionary_training.h"
 
@@ -32,8 +33,9 @@ CompressionJobDone carry_out_job(const CompressionJob& job,
     return done;
   }
   follow_dictionary(compressor, job.store);
-  kv::RecompressionStep step = kv::recompress_from(job.store, *job.recompress_from,
-                                                   kRecompressedBytes, compress_with(compressor));
+  kv::RecompressionStep step =
+      kv::recompress_from(job.store, *job.recompress_from, kRecompressedBytes,
+                          compress_with(compressor), job.expansion);
   if (!step.command.values.empty()) done.command = std::move(step.command);
   done.next = std::move(step.next);
   if (!done.next) compressor.reset();
@@ -44,10 +46,18 @@ CompressionJobDone carry_out_job(const CompressionJob& job,
 
 kv::SharedDictionary NodeCompression::compress(kv::CommandBody& command) {
   follow_dictionary(for_clients_, store_);
-  if (!for_clients_ ||
-      !kv::compress_values(command, store_.compression(), compress_with(for_clients_))) {
-    return nullptr;
-  }
+  if (!for_clients_) return nullptr;
+  const auto compress_value = [this](std::string_view key, ByteView plain) {
+    if (prepared_ != nullptr && prepared_->dictionary == for_clients_->dictionary()) {
+      const auto found = prepared_->by_key.find(key);
+      if (found != prepared_->by_key.end() && found->second.plain_bytes == plain.size() &&
+          found->second.plain_checksum == crc32c(plain)) {
+        return found->second.compressed;
+      }
+    }
+    return for_clients_->compress(key, plain);
+  };
+  if (!kv::compress_values(command, store_.compression(), compress_value)) return nullptr;
   return for_clients_->dictionary();
 }
 

@@ -3,7 +3,9 @@
 #include <uv.h>
 
 #include <functional>
+#include <map>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "core/replica/replica_io.h"
@@ -11,6 +13,18 @@
 #include "io/loop/work_lane.h"
 
 namespace anchor::server {
+
+// The values of one request, as the thread of its connection has compressed them.
+struct PreparedValues {
+  struct Value {
+    std::size_t plain_bytes = 0;
+    std::uint32_t plain_checksum = 0;
+    std::optional<Bytes> compressed{};  // nullopt if that saves too little
+  };
+  kv::SharedDictionary dictionary{};
+  // Lacks the keys that the request may write in more than one place.
+  std::map<std::string, Value, std::less<>> by_key{};
+};
 
 // Compresses the values of this server's clients, and runs the replica's CompressionJob on another
 // thread.
@@ -22,6 +36,9 @@ class NodeCompression {
 
   // Compresses the command's values in place. Returns their dictionary; null if all stay plain.
   kv::SharedDictionary compress(kv::CommandBody& command);
+  // While set, compress() uses these values, unless the rules have changed. Set them only while
+  // their request is submitted.
+  void set_prepared(const PreparedValues* values) { prepared_ = values; }
   void run(CompressionJob job);
   // Calls `closed` when no thread works for this object.
   void close(std::function<void()> closed) { lane_.stop(std::move(closed)); }
@@ -30,6 +47,7 @@ class NodeCompression {
   const kv::Store& store_;
   const std::function<void(Input)> input_;
   std::optional<io::ValueCompressor> for_clients_;
+  const PreparedValues* prepared_ = nullptr;
   // Belongs to the lane's thread while a job runs.
   std::optional<io::ValueCompressor> for_jobs_;
   io::WorkLane lane_;

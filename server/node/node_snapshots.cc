@@ -27,11 +27,8 @@ NodeSnapshots::NodeSnapshots(uv_loop_t* loop, const io::SnapshotFiles& files,
 }
 
 void NodeSnapshots::carry_out(Output& output) {
-  if (output.persist) {
-    worker_.rests().note_write();
-  } else if (!output.replies.empty()) {
-    worker_.rests().note_answer();
-  }
+  worker_.rests().set_writing(replica_.raft().state().writes.oldest_began().has_value());
+  if (!output.replies.empty()) worker_.rests().note_answer();
   worker_.need_space(replica_.raft().state().shortage.of_disk());
   if (output.snapshot_save) {
     if (has_room()) {

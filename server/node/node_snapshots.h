@@ -50,6 +50,7 @@ class NodeSnapshots {
 
   // Carries out the part of the output that concerns snapshots.
   void carry_out(Output& output);
+  void drop_received() { worker_.drop_received(); }
   // See io::SnapshotWorker for these two.
   void abandon_save() { worker_.abandon_save(); }
   void hurry(bool now) { worker_.hurry(now); }

@@ -46,7 +46,7 @@ LogSizes fitting_log_sizes(const Options& options, Log& log) {
 }
 
 // Returns after how many bytes of entries a snapshot is due at the latest. The log grows further
-// while the snapshot is saved, a record takes up to twice its size, and LMDB's file never shrinks.
+// while the snapshot is saved, a record takes up to twice its size, and LMDB's file keeps its peak.
 // So that file gets about a quarter of the space, and the rest holds two snapshots.
 std::uint64_t long_log_bytes(const std::string& directory) {
   constexpr std::uint64_t kShare = 12;

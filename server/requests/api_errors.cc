@@ -435,6 +435,17 @@ ApiError no_room_for_snapshot() {
                      "not enough disk space for another snapshot on this server: free some space, "
                      "or ask another server");
 }
+ApiError not_purged(const std::string& why) {
+  return unavailable("not_ready", "the purge is not complete: " + why + "; repeat it later");
+}
+ApiError plain_values_do_not_fit(const std::string& shortage) {
+  return {
+      .status = 409,
+      .code = "limit_reached",
+      .message = shortage +
+                 "; nothing was changed. Delete keys or give the servers more memory. To go on at "
+                 "the risk that writes are refused, use force=true ('anchorctl settings --force')"};
+}
 ApiError nothing_committed() {
   return unavailable("not_ready",
                      "this server does not know which of its log entries are committed, because "

@@ -117,6 +117,8 @@ ApiError change_not_applied(Refusal reason);
 ApiError change_outcome_unknown();
 ApiError snapshot_in_progress();
 ApiError no_room_for_snapshot();
+ApiError not_purged(const std::string& why);
+ApiError plain_values_do_not_fit(const std::string& shortage);
 ApiError nothing_committed();
 ApiError snapshot_not_saved();
 ApiError snapshot_unreadable();

@@ -57,7 +57,8 @@ std::optional<std::string> administrative_details(const ParsedRequest& request) 
     const auto of_call = etcd::audited_details(*call);
     if (!of_call) return std::nullopt;
     details = *of_call;
-  } else if (!std::holds_alternative<SnapshotRequest>(request) &&
+  } else if (!std::holds_alternative<PurgeRequest>(request) &&
+             !std::holds_alternative<SnapshotRequest>(request) &&
              !std::holds_alternative<RetireBackupRequest>(request)) {
     return std::nullopt;
   }

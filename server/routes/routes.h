@@ -31,9 +31,9 @@ namespace anchor::server {
 using ParsedRequest =
     std::variant<ReplicaRequest, WatchRequest, EventsRequest, raft::AdminRequest, MembersRequest,
                  StatusRequest, SettingsRequest, HealthRequest, MetricsRequest, SnapshotRequest,
-                 LogRequest, AccessRequest, ClusterRequest, ClientsRequest, kv::UsageQuery,
-                 CompressionRequest, BackupReportRequest, RetireBackupRequest, ConsoleRequest,
-                 etcd::Request, io::HttpResponse>;
+                 PurgeRequest, LogRequest, AccessRequest, ClusterRequest, ClientsRequest,
+                 kv::UsageQuery, CompressionRequest, BackupReportRequest, RetireBackupRequest,
+                 ConsoleRequest, etcd::Request, io::HttpResponse>;
 
 Needs needs_of(const io::HttpRequest& request);
 // Returns the request's Authorization header, or its equivalent in etcd's API; nullopt if it has

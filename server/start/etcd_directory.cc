@@ -66,7 +66,7 @@ std::optional<start::EtcdFolder> read_etcd_folder(const std::string& directory) 
 start::EtcdData summary_of(const io::EtcdMemberData& data, const Options& options) {
   // For the program itself, and for the log's files.
   constexpr std::uint64_t kBaseBytes = 8 << 20;
-  const std::uint64_t size = data.size_bytes;
+  const std::uint64_t size = data.stored_bytes;
   const std::uint64_t reserve = io::fitting_reserve(options.dir, options.disk_reserve_bytes);
   const auto volume = io::volume_of(options.dir);
   const auto& origin = data.keys.origin();
@@ -78,7 +78,7 @@ start::EtcdData summary_of(const io::EtcdMemberData& data, const Options& option
           // Beside the first snapshot, the next one must fit.
           .free_disk = {2 * size + io::room_for_reserve(reserve) + kBaseBytes,
                         volume ? volume->free : UINT64_MAX, size + kBaseBytes},
-          .quota = {size + 1, settings_for(options, data.keys).quota_bytes}};
+          .quota = {data.size_bytes + 1, settings_for(options, data.keys).quota_bytes}};
 }
 
 bool does_etcd_run(const std::string& directory) {

@@ -397,6 +397,18 @@ Mix draw_steady(Choices& choices) {
   return mix;
 }
 
+Mix draw_memory(Choices& choices) {
+  Mix mix;
+  mix.nodes = one_of({1, 1, 3}, choices);
+  mix.first_level = 5;
+  mix.memory_bytes = one_of({100'000, 200'000}, choices);
+  mix.snapshot_bytes = one_of({30'000, 1'000'000}, choices);
+  mix.digest_interval = one_of({2s, 300s}, choices);
+  mix.training_bytes = 1000;
+  mix.compression_pause = 1ms;
+  return mix;
+}
+
 // A run with few requests that begins with a takeover from etcd, or has forced starts, or both.
 Mix draw_starts(Choices& choices) {
   Mix mix = draw_cluster(choices);
@@ -605,6 +617,8 @@ constexpr std::array kProfiles = {
     Profile{"greedy", "bursts of costly requests, from clients that often leave", draw_greedy},
     Profile{"compression", "compressed values, and dictionaries that change all the time",
             draw_compression},
+    Profile{"memory", "data that fills half of the memory, while its compression changes",
+            draw_memory},
     Profile{"steady", "slow links, disks and processors, with default options and large values",
             draw_steady},
     Profile{"skew",

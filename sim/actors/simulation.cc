@@ -8,6 +8,7 @@
 #include "sim/actors/etcd_clients.h"
 #include "sim/actors/fault_injector.h"
 #include "sim/actors/greedy_clients.h"
+#include "sim/actors/memory_run.h"
 #include "sim/actors/operator.h"
 #include "sim/actors/recovery_check.h"
 #include "sim/actors/steady_run.h"
@@ -102,6 +103,8 @@ SimulationResult simulate(const SimulationOptions& options, const Observe& obser
   if (mix.nodes > 1 && !mix.taken_over) mix.restored_keys = 0;
   if (mix.steady)
     return run_world(mix, observe, [&](Driver& driver) { run_steadily(driver, choices); });
+  if (mix.memory_bytes > 0)
+    return run_world(mix, observe, [&](Driver& driver) { fill_memory(driver, choices); });
   bool recovers = true;
   SimulationResult result = run_world(mix, observe, [&](Driver& driver) {
     Users users(mix, driver, choices);

@@ -52,11 +52,11 @@ bool of_a_replica(const kv::CommandBody& body) {
   return kv::only_leaders_propose(body);
 }
 
-// Clients change this setting, and so do leaders, to make room on full disks.
-bool changes_history_bytes(const kv::CommandBody& body) {
+// Clients change these settings, and so do leaders: to make room, and for a purge.
+bool changes_history_limit(const kv::CommandBody& body) {
   const auto* change = std::get_if<kv::ChangeSettings>(&body);
   return change != nullptr && change->values.size() == 1 &&
-         change->values.front().name == "history_bytes";
+         change->values.front().name.starts_with("history_");
 }
 
 // Checks that a member without a name never votes, and that a server which joins from its address
@@ -325,7 +325,7 @@ void ClusterChecker::add_commit(std::size_t node, const raft::Raft& raft, raft::
       if (model_.revision(index) != model_.revision(index.previous()))
         locks_.client_changed(model_.changed_at(model_.revision(index)));
       committed.command = command_hash(command->payload);
-      if (decoded && changes_history_bytes(decoded->body)) issued(committed.command);
+      if (decoded && changes_history_limit(decoded->body)) issued(committed.command);
       commands_[committed.command].at.push_back(index);
       check_once(committed.command);
     }

@@ -199,7 +199,9 @@ std::string unfinished_compression(const kv::Store& store) {
   for (auto at = store.tree().begin(); at.valid(); at.next()) {
     const kv::Item& item = *at.item();
     if (!item.is_compressed()) continue;
-    if (item.dictionary()->number() < compression.rules().first_usable)
+    const kv::Compression::Held* leaving = compression.in_the_way();
+    const bool waits = store.settings().compresses() && leaving != nullptr && leaving->items == 0;
+    if (item.dictionary()->number() < compression.rules().first_usable && !waits)
       return std::string(item.key()) + " still uses a retired dictionary";
     if (has_excluded_prefix(store, item.key()))
       return std::string(item.key()) + " is excluded, but still compressed";

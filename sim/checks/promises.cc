@@ -174,6 +174,8 @@ constexpr auto kPromises = std::to_array<Promise>({
      ""},
     {"snapshots-are-equal", "Equal states give snapshots with equal bytes, also after a restart.",
      "5.1"},
+    {"memory-is-freed", "A server whose state takes half of its memory does not stay short of it.",
+     ""},
     {"compression-settles",
      "In an idle cluster, values leave retired dictionaries, and unused dictionaries are dropped.",
      "", kAfterwards},

@@ -99,7 +99,8 @@ Exit swarm_command(const Arguments& arguments) {
     options.budget = *budget;
     if (arguments.profile == "default") {
       options.shares = {{find_profile("brief"), 10},
-                        {find_profile("default"), 7},
+                        {find_profile("default"), 6},
+                        {find_profile("memory"), 1},
                         {find_profile("steady"), 2},
                         {find_profile("starts"), 1}};
     }

@@ -267,7 +267,7 @@ std::string_view verb_of_step(const TraceStep& step) {
        "move",       "slow-disk", "room",      "wipe",    "damage", "copy-disk",
        "start-copy", "clone",     "cut",       "heal",    "reset",  "connect",
        "",           "calm",      "",          "abandon", "watch",  "rot",
-       "etcd",       "vanish",    "link",      "syncs",   "starve"});
+       "etcd",       "vanish",    "link",      "syncs",   "starve", "purge"});
   constexpr auto kEffects = std::to_array<std::string_view>({"drop", "delay", "repeat"});
   static_assert(kActions.size() == std::variant_size_v<Action>);
   const auto* action = std::get_if<Action>(&step.what);
@@ -311,7 +311,8 @@ struct Prototypes {
                                                     Vanish(),
                                                     SetLink(),
                                                     SetSyncs(),
-                                                    Starve()}) {
+                                                    Starve(),
+                                                    Purge()}) {
       steps.push_back({action});
     }
     for (const RequestBody& body : request_prototypes()) steps.push_back({Request{.body = body}});
@@ -403,6 +404,7 @@ void visit_settings(const Visit& visit) {
   of_setup("defers-snapshots", &Setup::defers_snapshots);
   of_setup("long-log-bytes", &Setup::long_log_bytes);
   of_setup("two-states-bytes", &Setup::two_states_bytes);
+  of_setup("memory-bytes", &Setup::memory_bytes);
   of_setup("apply-bytes", &Setup::apply_bytes);
   of_setup("work-per-step", &Setup::work_per_step);
   of_setup("unapplied-work", &Setup::unapplied_work);

@@ -161,6 +161,11 @@ struct Vanish {
   std::optional<Duration> lasts{};  // for this time, writing them fails
 };
 
+// An operator purges the server's log and snapshots of what its state no longer has.
+struct Purge {
+  Server server{};
+};
+
 // Copies the server's disk, and drops an earlier copy.
 struct CopyDisk {
   Server server{};
@@ -287,7 +292,7 @@ struct EtcdCall {
 using Action =
     LargeVariant<Crash, Restart, Configure, Pause, Resume, JumpClock, Move, SlowDisk, SetRoom, Wipe,
                  Damage, CopyDisk, StartCopy, Clone, Cut, Heal, Reset, Connect, Intercept, Calm,
-                 Request, Abandon, Watch, Rot, EtcdCall, Vanish, SetLink, SetSyncs, Starve>;
+                 Request, Abandon, Watch, Rot, EtcdCall, Vanish, SetLink, SetSyncs, Starve, Purge>;
 
 // Returns whether the action is a client's, as opposed to a fault or an operator's request.
 inline bool is_of_client(const Action& action) {

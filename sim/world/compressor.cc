@@ -122,8 +122,8 @@ CompressionJobDone carry_out_job(const CompressionJob& job) {
     if (auto trained = train_dictionary(job.store)) done.command = *std::move(trained);
     return done;
   }
-  kv::RecompressionStep step =
-      kv::recompress_from(job.store, *job.recompress_from, kStepBytes, compressor_of(job.store));
+  kv::RecompressionStep step = kv::recompress_from(job.store, *job.recompress_from, kStepBytes,
+                                                   compressor_of(job.store), job.expansion);
   if (!step.command.values.empty()) done.command = std::move(step.command);
   done.next = std::move(step.next);
   return done;

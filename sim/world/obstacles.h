@@ -41,6 +41,7 @@ class Obstacles {
     return state_.nodes[crash.server.number].has_process() ? "" : unless_up(crash.server);
   }
   std::string to_kind(const Pause& pause) const { return unless_up(pause.server); }
+  std::string to_kind(const Purge& purge) const { return unless_up(purge.server); }
   std::string to_kind(const Connect& connect) const { return unless_up(connect.server); }
   template <typename Harmless>
   std::string to_kind(const Harmless& /*action*/) const {

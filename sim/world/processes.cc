@@ -191,6 +191,7 @@ void Processes::stop(Node& node, const Crash& how) {
   }
   node.doom.reset();
   node.snapshot_work = false;
+  node.memory = {};
   node.replica.reset();
   node.paused = false;
   node.inputs.clear();
@@ -234,7 +235,7 @@ void Processes::report_room(Node& node) {
   state_.give(node, DiskRoom{node.room == Room::kShortOfDisk});
   state_.give(node, node.room == Room::kShortOfMemory ? MemoryRoom::kShort
                     : node.room == Room::kTightMemory ? MemoryRoom::kTight
-                                                      : MemoryRoom::kAmple);
+                                                      : node.memory.room());
 }
 
 // --- Steps --------------------------------------------------------------------------------------
@@ -268,6 +269,11 @@ void Processes::take_turn(Node& node) {
   carry_out(node, std::move(output));
   if (!node.up()) return;
   node.wake.reset();
+  const std::uint64_t memory_bytes = state_.setup.memory_bytes;
+  if (memory_bytes > 0 && node.memory.follow(replica.store(), memory_bytes, now)) {
+    if (node.memory.room() == MemoryRoom::kShort) state_.count(FaultCounts::kMemoryShortages);
+    report_room(node);
+  }
   const auto deadline = replica.deadline();
   if (!deadline) return;
   Instant next = node.clock.when(*deadline, now);

@@ -80,6 +80,8 @@ struct Setup {
   bool defers_snapshots = false;
   std::uint64_t long_log_bytes = 0;
   std::uint64_t two_states_bytes = UINT64_MAX;
+  // If not zero, each server's shortage of memory also follows from the items that it holds.
+  std::uint64_t memory_bytes = 0;
   Duration digest_interval = 10s;
   std::uint64_t training_bytes = 1 << 20;
   Duration compression_pause = 20ms;

@@ -17,6 +17,7 @@
 #include "sim/world/action.h"
 #include "sim/world/clock.h"
 #include "sim/world/disk.h"
+#include "sim/world/memory_use.h"
 
 namespace anchor::sim {
 
@@ -102,6 +103,7 @@ struct Node {
   std::optional<Duration> sync{};
   std::optional<Starve> starved{};
   Room room = Room::kAmple;
+  MemoryUse memory{};
   // The numbers of faults so far, to tell whether one is the latest of its kind.
   std::uint64_t pauses = 0;
   std::uint64_t starvations = 0;

@@ -120,6 +120,14 @@ void World::end_starvation(Node& node) {
   if (std::exchange(node.starved, std::nullopt)) state_.note(node, "has its processor again");
 }
 
+void World::carry_out(const Purge& purge) {
+  Node& node = at(purge.server);
+  state_.note(node, "purges its files");
+  state_.give(node, TrimAsked{});
+  state_.give(node, PurgeAsked{});
+  state_.give(node, ShrinkAsked{});
+}
+
 void World::carry_out(const JumpClock& jump) {
   Node& node = at(jump.server);
   state_.count(FaultCounts::kClockJumps);

@@ -81,6 +81,7 @@ class World {
   void carry_out(const Wipe& wipe);
   void carry_out(const Damage& damage);
   void carry_out(const Vanish& vanish) { processes_.vanish(at(vanish.server), vanish); }
+  void carry_out(const Purge& purge);
   void carry_out(const Rot& rot) { processes_.rot(at(rot.server), rot); }
   void carry_out(const CopyDisk& copy) { copies_.copy(at(copy.server)); }
   void carry_out(const StartCopy& start) { copies_.start_copy(start); }

@@ -14,6 +14,7 @@
 #include "io/etcd/etcd_snapshot.h"
 #include "io/import/etcd_database.h"
 #include "io/tls/secrets.h"
+#include "tests/core/base/sample_values.h"
 #include "tests/core/kv/compressed_values.h"
 #include "tests/core/kv/sample_users.h"
 
@@ -239,6 +240,39 @@ TEST(EtcdUsers, TakeoverAndSnapshotKeepNamesAndRoleRoot) {
     EXPECT_EQ(imported(file)->access().digest(), store.access().digest());
     EXPECT_EQ(taken_over(used_by_etcd(file)).access().digest(), store.access().digest());
   }
+}
+
+TEST(EtcdRestore, OwnValuesAreCompressedAgainByTheirRules) {
+  for (const std::uint64_t on : {1U, 0U}) {
+    kv::Store store;
+    store.apply(kv::ChangeSettings{{{"feature_level", kv::kFeatureLevel}, {"compression", on}}});
+    store.apply(kv::ChangeCompression{std::vector<std::string>{"99"}});
+    for (std::uint64_t key = 0; key < 100; ++key)
+      store.apply(kv::Put{std::to_string(key), Bytes::copy_of(json_value(90'000, key)), {}});
+    const std::string file = snapshot_of(store);
+    io::KeySet keys({});
+    keys.allow_compression();
+    ASSERT_TRUE(io::read_etcd(io::Bolt::open(file).value(), keys));
+    const kv::Store restored = keys.to_store(store.settings()).value();
+    EXPECT_EQ(restored.compression().items(), on * 99);
+    EXPECT_FALSE(restored.find("99")->is_compressed());
+    EXPECT_EQ(restored.find("7")->copy_of_value(), json_value(90'000, 7));
+    EXPECT_EQ(restored.digest_before_compression(), imported(file).value().digest());
+  }
+}
+
+TEST(EtcdRestore, ExcludedValuesThatDoNotFitGetRetiredDictionaryWithoutContent) {
+  const kv::Settings settings{.feature_level = kv::kFeatureLevel};
+  io::KeySet keys({});
+  keys.set_origin({{}, settings, kv::SessionId(1), {"secret"}});
+  keys.begin_compression({}, /*plain_fits=*/false);
+  ASSERT_TRUE(keys.add("secret", json_value(5000, 1)));
+  const kv::Store store = keys.to_store(settings).value();
+  const kv::ItemRef item = store.find("secret");
+  ASSERT_TRUE(item->is_compressed());
+  EXPECT_TRUE(store.compression().is_retired(item->dictionary()->number()));
+  EXPECT_TRUE(item->dictionary()->bytes().empty());
+  EXPECT_EQ(item->copy_of_value(), json_value(5000, 1));
 }
 
 }  // namespace

@@ -202,5 +202,25 @@ TEST_F(CompressingCluster, SwitchingOffExpandsValuesAndSwitchingOnCompressesThem
   EXPECT_EQ(revision(), before + 1);
 }
 
+TEST_F(CompressingCluster, IoThreadsCompressByTheRules) {
+  start({"--io-threads", "2"});
+  ASSERT_TRUE(all_compress(kKeys));
+  const auto put_of = [](const std::string& key, std::uint64_t seed) {
+    return json{
+        {"request_put", {{"key", encoded(key)}, {"value", encoded(json_value(kSize, seed))}}}};
+  };
+  put(0, "k/own", 1);
+  const json fails{{"key", encoded("absent")}, {"target", "VERSION"}, {"version", 5}};
+  etcd_call(
+      cluster_[1], "txn",
+      {{"compare", json::array({fails})},
+       {"success", json::array({put_of("k/twice", 2)})},
+       {"failure", {put_of("k/twice", 3), put_of("k/once", 4), put_of("/registry/secrets/a", 5)}}});
+  EXPECT_EQ(cluster_[2].get("/kv/k/own").value().body, json_value(kSize, 1));
+  EXPECT_EQ(cluster_[2].get("/kv/k/twice").value().body, json_value(kSize, 3));
+  EXPECT_EQ(cluster_[2].get("/kv/k/once").value().body, json_value(kSize, 4));
+  EXPECT_TRUE(all_compress(kKeys + 3));
+}
+
 }  // namespace
 }  // namespace anchor::cluster::compressed_values_test

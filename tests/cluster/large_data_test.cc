@@ -147,5 +147,24 @@ TEST_F(MemoryLimit, RefusesWritesWhateverTheQuota) {
   EXPECT_TRUE(eventually([&] { return fill(node_, 1).status == 200; })) << node_.output();
 }
 
+TEST_F(MemoryLimit, CompressionIsSwitchedOffOnlyByForceIfDataWouldNotFit) {
+  start("128M", {"--quota-bytes", "1GiB"});
+  ASSERT_TRUE(cluster_.wait_until_ready());
+  const auto put = [&](int key) {
+    return node_.put("/kv/" + std::to_string(key), std::string(1'000'000, 'v')).value().status;
+  };
+  for (int key = 0; key < 5; ++key) ASSERT_EQ(put(key), 200);
+  ASSERT_TRUE(
+      eventually([&] { return node_.get("/compression").value().body.contains("current"); }));
+  for (int key = 0; key < 150; ++key) ASSERT_EQ(put(key), 200);
+  const HttpAnswer refused = node_.put("/settings", R"({"compression": 0})").value();
+  EXPECT_EQ(refused.status, 409);
+  EXPECT_TRUE(refused.body.contains("to 143 MiB") && refused.body.contains("holds 64 MiB"))
+      << refused.body;
+  EXPECT_EQ(node_.put("/compression/excluded", R"({"excluded": [{"prefix": "1"}]})").value().status,
+            200);
+  EXPECT_EQ(node_.put("/settings?force=true", R"({"compression": 0})").value().status, 200);
+}
+
 }  // namespace
 }  // namespace anchor::cluster::large_data_test

@@ -107,6 +107,7 @@ const std::vector<Row> kRows{
     {{"PUT"}, "/compression/excluded", kOperate, R"({"excluded": [{"prefix": "app/"}]})"},
     {{"POST"}, "/compression/retire", kOperate},
     {{"POST"}, "/snapshot", kOperate},
+    {{"POST"}, "/purge", kOperate},
     {{"GET"}, "/backup", kBackup},
     {{"GET"}, "/backup/log?from=1", kBackup, "", 409},  // without the header for level 6
     {{"POST"}, "/backup/report", kBackup, R"({"target": "a", "interval_ms": 1})"},

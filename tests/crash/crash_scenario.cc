@@ -41,6 +41,7 @@ class Scenario {
         {"interrupted install", [&] { return install("O_DSYNC raft.wal", true); }},
         {"truncation", [&] { return truncate(); }},
         {"next dictionary", [&] { return replace_dictionary(); }},
+        {"purge", [&] { return succeeds(io::HttpMethod::kPost, "/purge", "") && load(10); }},
         {"restarts", [&] { return restart(); }},
         {"install at level 6",
          [&] { return enlarge_state() && install("O_DSYNC raft.wal", false); }},

@@ -391,5 +391,60 @@ TEST(LogStoreWriteAhead, FileFollowsFreeSpace) {
   EXPECT_EQ(member.recovered().entries, entries_of(1, last, 1));
 }
 
+// A log of which the first 20,000 entries are cut, and the next 5,000 committed.
+void fill_and_cut(Member& member, std::uint64_t level) {
+  ASSERT_TRUE(member.commit({.id = {},
+                             .commit_index = raft::Index(25'000),
+                             .entries = entries_of(1, 26'000, 1),
+                             .features = raft::FeatureNote{level}}));
+  member.save_snapshot(position(20'000, 1));
+  ASSERT_TRUE(member.commit({.id = {}, .compact_to = raft::Index(20'000)}));
+}
+
+TEST(LogStoreWriteAhead, StartSkipsRecordsThatItsCutHasMadeObsolete) {
+  Member member;
+  fill_and_cut(member, kv::kFeatureLevel);
+  for (int start = 0; start < 2; ++start) {
+    member.kill();
+    member.restart();
+    EXPECT_EQ(member.recovered().base, position(20'000, 1));
+    EXPECT_EQ(member.recovered().last_index(), raft::Index(26'000));
+  }
+}
+
+TEST(LogStoreCopy, HasAllThatWasCommittedMeanwhile) {
+  for (std::uint64_t level = 1; level <= kv::kFeatureLevel; ++level) {
+    Member member;
+    fill_and_cut(member, level);
+    const std::uint64_t before = member.store().database_bytes();
+    SmallerCopy copy = member.store().begin_copy().value();
+    EXPECT_FALSE(member.store().continue_copy(copy).value());
+    ASSERT_TRUE(
+        member.commit({.id = {}, .hard_state = term_of(2), .truncate_from = raft::Index(25'001)}));
+    ASSERT_TRUE(member.commit({.id = {}, .entries = entries_of(25'001, 25'010, 2)}));
+    auto result = member.store().offer_copy(std::move(copy), level % 2 == 0);
+    ASSERT_TRUE(member.commit({.id = {}, .shrink = true}));
+    EXPECT_TRUE(result.get().value());
+    EXPECT_LT(member.store().database_bytes(), before / 3);
+    ASSERT_TRUE(member.commit({.id = {}, .entries = entries_of(25'011, 25'020, 2)}));
+    member.kill();
+    member.restart();
+    EXPECT_EQ(member.recovered().hard_state, term_of(2));
+    EXPECT_EQ(member.read(20'001, 25'000), entries_of(20'001, 25'000, 1));
+    EXPECT_EQ(member.read(25'001, 26'000), entries_of(25'001, 25'020, 2));
+  }
+}
+
+TEST(LogStoreCopy, IsDroppedIfLogWasCutMeanwhile) {
+  Member member;
+  fill_and_cut(member, kv::kFeatureLevel);
+  auto result = member.store().offer_copy(member.store().begin_copy().value(), false);
+  member.save_snapshot(position(21'000, 1));
+  ASSERT_TRUE(member.commit({.id = {}, .compact_to = raft::Index(21'000)}));
+  ASSERT_TRUE(member.commit({.id = {}, .shrink = true}));
+  EXPECT_FALSE(result.get().value());
+  EXPECT_FALSE(std::filesystem::exists(member.path_of("raft.db.new")));
+}
+
 }  // namespace
 }  // namespace anchor::io::log_store_compaction_test

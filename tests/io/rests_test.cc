@@ -9,18 +9,19 @@ namespace {
 
 TEST(Rests, IdleServerDoesNotRest) {
   const auto began = Rests::Clock::now();
-  EXPECT_TRUE(Rests().after(began, began + 10ms) == 0ms);
+  EXPECT_TRUE(Rests().after(began, began + 10ms, Rests::kLong) == 0ms);
 }
 
 TEST(Rests, LastOnlyWhileTheServerIsBusy) {
   Rests rests;
   const auto began = Rests::Clock::now();
-  rests.note_write();
-  rests.note_answer();
-  EXPECT_TRUE(rests.after(began, began + 10ms) == 30ms);
-  EXPECT_TRUE(rests.after(began + 100ms, began + 110ms) == 30ms);
-  const auto later = Rests::Clock::now() + 1s;
-  EXPECT_TRUE(rests.after(later, later + 10ms) == 0ms);
+  const auto later = began + std::chrono::hours(1);
+  rests.set_writing(true);
+  EXPECT_TRUE(rests.after(later, later + 10ms, Rests::kLong) == 30ms);
+  EXPECT_TRUE(rests.after(later, later + 12ms, Rests::kShort) == 3ms);
+  rests.set_writing(false);
+  EXPECT_TRUE(rests.after(began, began + 10ms, Rests::kLong) == 30ms);
+  EXPECT_TRUE(rests.after(later, later + 10ms, Rests::kLong) == 0ms);
 }
 
 }  // namespace

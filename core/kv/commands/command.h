@@ -216,6 +216,13 @@ void for_each_put(Body& body, const Visit& visit) {
   }
 }
 
+// Lets the hasher set `known_hash` in each put with a plain value.
+inline void hash_plain_values(CommandBody& body, ValueHasher& hasher) {
+  for_each_put(body, [&hasher](auto& put) {
+    if (!put.compressed) hasher.add(put.key, put.value.view(), put.known_hash);
+  });
+}
+
 // Returns whether the command may increase the amount of data that clients store.
 bool may_grow(const CommandBody& body);
 

@@ -118,9 +118,33 @@ void History::compact(std::uint64_t revisions, std::uint64_t size_bytes, bool ke
   // Otherwise up to a chunk of large values would stay in memory until more changes fill it.
   const Revision unused = trees_.front().revision;
   if (unused != newest_ && unused == oldest_tree) return;
+  if (unused != oldest_tree) release_start_of_chunk();
   for (Kept& each : std::views::reverse(growing_)) {
     if (!each.change.before && !each.change.after) break;
     if (each.change.revision <= unused) each.change = {each.change.revision, {}, {}};
+  }
+}
+
+// Copies of the history share a full chunk, so it is replaced. That pays only for large values.
+void History::release_start_of_chunk() {
+  constexpr std::uint64_t kLargeChunkBytes = 64 << 10;
+  const std::size_t first = place_after(trees_.front().revision);
+  const std::size_t chunk = first / kChunkSize;
+  if (chunk >= full_.size() || full_[chunk]->size_bytes < kLargeChunkBytes) return;
+  std::vector<Kept> changes = full_[chunk]->changes;
+  for (std::size_t at = 0; at < first % kChunkSize; ++at)
+    changes[at].change = {changes[at].change.revision, {}, {}};
+  full_[chunk] = std::make_shared<const Chunk>(std::move(changes));
+}
+
+void History::visit_held(const std::function<void(const Item&)>& visit) const {
+  for (std::size_t place = 0; place < held(); ++place) {
+    const Change& change = at_place(place).change;
+    if (change.before) visit(*change.before);
+    if (change.after) visit(*change.after);
+  }
+  for (const PastTree& past : trees_) {
+    for (Tree::Cursor at = past.tree.begin(); at.valid(); at.next()) visit(*at.item());
   }
 }
 
@@ -310,7 +334,7 @@ bool History::find_trees(Tree tree, std::uint64_t size_bytes) {
 }
 
 void History::begin_renewal(const Tree& present) {
-  if (renewal_ || !std::exchange(has_outdated_items_, false)) return;
+  if (renewal_ || std::exchange(outdated_bytes_, 0) == 0) return;
   renewal_ = {present, serial_of(size_), newest_.next()};
 }
 

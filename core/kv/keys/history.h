@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -103,11 +104,16 @@ class History {
   // compressed again. A renewal replaces these by walking back from the present, as a restart does.
   // begin_renewal() does nothing unless an item is outdated, and no renewal is in progress. Call it
   // between two revisions.
-  void note_outdated_item() { has_outdated_items_ = true; }
+  void note_outdated(const Item& item) {
+    outdated_bytes_ += kItemBytes + item.stored_value().size();
+  }
+  std::uint64_t outdated_bytes() const { return outdated_bytes_; }
   void begin_renewal(const Tree& present);
   bool is_renewing() const { return renewal_.has_value(); }
   // Renews up to a few hundred changes. Requires: is_renewing().
   void renew_next();
+  // Calls `visit` at least once for each item that a change or a past tree keeps in memory.
+  void visit_held(const std::function<void(const Item&)>& visit) const;
 
   // Requires: at < size().
   const Change& operator[](std::size_t at) const { return kept(at).change; }
@@ -206,6 +212,7 @@ class History {
   template <typename Changes>
   void drop(const Changes& changes, std::size_t count);
   bool first_chunk_is_unused() const;
+  void release_start_of_chunk();
   void renew_tree_of(Revision revision);
 
   Revision compacted_;
@@ -231,7 +238,7 @@ class History {
   Stretch stretch_;
   Tree::Disposal unused_trees_;
 
-  bool has_outdated_items_ = false;
+  std::uint64_t outdated_bytes_ = 0;  // since the last renewal began
   std::optional<Renewal> renewal_;
 };
 

@@ -8,6 +8,18 @@
 namespace anchor::kv {
 namespace {
 
+// A small gain is not worth an entry in the log.
+bool is_clearly_smaller(const Bytes& value, const Item& item) {
+  return value.size() <= item.stored_value().size() / 8 * 7;
+}
+
+bool may_expand(const Item& item, const Compression& compression, Expansion expansion) {
+  if (expansion != Expansion::kLeast) return expansion == Expansion::kAsNeeded;
+  const Compression::Held* leaving = compression.in_the_way();
+  return compression.excludes(item.key()) ||
+         (leaving != nullptr && item.is_compressed() && item.dictionary() == leaving->dictionary);
+}
+
 // Returns the item's value in a better form; nullopt if it should stay as it is.
 std::optional<Recompress::Value> better_form(const Item& item, const Compression& compression,
                                              const SharedDictionary& current,
@@ -20,8 +32,7 @@ std::optional<Recompress::Value> better_form(const Item& item, const Compression
   const PlainValue plain(item);
   std::optional<Bytes> compressed =
       may_compress ? compress(item.key(), plain.view()) : std::nullopt;
-  // A small gain is not worth an entry in the log.
-  const bool gains = compressed && compressed->size() <= item.stored_value().size() / 8 * 7;
+  const bool gains = compressed && is_clearly_smaller(*compressed, item);
   if (!must_change && !gains) return std::nullopt;
   return Recompress::Value{.key = std::string(item.key()),
                            .mod_revision = item.mod_revision(),
@@ -63,13 +74,18 @@ bool expand_values(CommandBody& body, const Dictionary& dictionary) {
 }
 
 RecompressionStep recompress_from(const StoreState& store, std::string_view from,
-                                  std::size_t plain_bytes, const Compress& compress) {
+                                  std::size_t plain_bytes, const Compress& compress,
+                                  Expansion expansion) {
   const SharedDictionary current = store.compression().current();
   RecompressionStep step;
   Tree::Cursor at = store.tree().lower_bound(from);
   for (std::size_t read = 0; at.valid() && read < plain_bytes; at.next()) {
-    read += item_bytes(*at.item());
-    if (auto value = better_form(*at.item(), store.compression(), current, compress))
+    const Item& item = *at.item();
+    read += item_bytes(item);
+    const bool may_grow = may_expand(item, store.compression(), expansion);
+    if (!current && !may_grow) continue;
+    auto value = better_form(item, store.compression(), current, compress);
+    if (value && (may_grow || is_clearly_smaller(value->value, item)))
       step.command.values.push_back(*std::move(value));
   }
   if (at.valid()) step.next = at.item()->key();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -12,6 +13,14 @@
 // Which values are compressed, and which train a dictionary. The caller brings the compressor,
 // since its bytes depend on the version of zstd.
 namespace anchor::kv {
+
+// Which values a pass may make larger, to take them out of a retired dictionary.
+enum class Expansion : std::uint8_t {
+  kAsNeeded,
+  // Those of excluded keys, and of Compression::in_the_way(). The others wait for a new dictionary.
+  kLeast,
+  kNone,
+};
 
 // Returns a CompressedValue with the current dictionary; nullopt if the value should stay plain.
 using Compress = std::function<std::optional<Bytes>(std::string_view key, ByteView plain)>;
@@ -32,7 +41,8 @@ struct RecompressionStep {
 // whose dictionary is retired or must not be used, and those that become clearly smaller. Calls
 // `compress` only if there is a current dictionary.
 RecompressionStep recompress_from(const StoreState& store, std::string_view from,
-                                  std::size_t plain_bytes, const Compress& compress);
+                                  std::size_t plain_bytes, const Compress& compress,
+                                  Expansion expansion = Expansion::kAsNeeded);
 
 // Returns up to `count` items that a dictionary may be trained on, evenly spread: half of them were
 // written recently, and half are current.

@@ -283,7 +283,7 @@ CommandResult Store::recompress(const Recompress& command) {
     compression_.count(*item);
     leases_.replace_key(old, item);
     tree_.put(std::move(item));
-    history_.note_outdated_item();
+    history_.note_outdated(*old);
     ++changed.values;
   }
   return changed;
@@ -291,11 +291,23 @@ CommandResult Store::recompress(const Recompress& command) {
 
 void Store::release_memory(std::size_t effort) {
   constexpr std::size_t kRenewalEffort = 512;
+  // A renewal walks the whole history, so it waits until it frees a share of the memory.
+  constexpr std::uint64_t kOutdatedShare = 32;
+  if (history_.outdated_bytes() > 0 &&
+      history_.outdated_bytes() >= snapshot_bytes() / kOutdatedShare)
+    history_.begin_renewal(tree_);
   for (std::size_t left = effort; history_.is_renewing() && left > 0;
        left -= std::min(left, kRenewalEffort)) {
     history_.renew_next();
   }
   history_.release(effort);
+}
+
+std::uint64_t Store::digest_before_compression() const {
+  Store store = *this;
+  store.compression_ = {};
+  ANCHOR_ASSERT(store.compression_.restore({.excluded = compression_.rules().excluded}));
+  return store.digest();
 }
 
 Store Store::without_compression() const {

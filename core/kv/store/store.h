@@ -33,7 +33,7 @@ class Store : public StoreState {
   std::uint64_t work_of(const Transaction& transaction) const;
 
   // Frees memory that the history no longer needs (History::release and renew_next). Does not
-  // change the state.
+  // change the state. Call it between two commands.
   void release_memory(std::size_t effort);
   bool has_unused_memory() const { return history_.has_unused() || history_.is_renewing(); }
 
@@ -46,6 +46,8 @@ class Store : public StoreState {
   // Returns this state at the last level without Capability::kCompression, or at its own if that is
   // lower. It serves only to write a snapshot for older programs, whose values are then plain.
   Store without_compression() const;
+  // Returns the digest that this state would have if there had never been a dictionary.
+  std::uint64_t digest_before_compression() const;
 
   class Restorer;
 

@@ -34,6 +34,11 @@ bool Compression::excludes(std::string_view key) const {
                              [key](const std::string& prefix) { return key.starts_with(prefix); });
 }
 
+const Compression::Held* Compression::in_the_way() const {
+  if (held_.size() < kHeldMost || current()) return nullptr;
+  return &*std::ranges::min_element(held_, {}, &Held::items);
+}
+
 bool Compression::is_unused(const Held& held, Revision compacted) const {
   return held.items == 0 && held.last_undo <= compacted && held.dictionary != current();
 }

@@ -53,6 +53,9 @@ class Compression {
   bool excludes(std::string_view key) const;
   // Returns whether add() would take another dictionary.
   bool has_room() const { return held_.size() < kHeldMost && rules_.next_number <= UINT32_MAX; }
+  // If all dictionaries are retired and there is no room for another, returns the one that the
+  // fewest items use; else null.
+  const Held* in_the_way() const;
   // Returns whether drop() would drop it, given the newest revision that is not in the history.
   bool is_unused(const Held& held, Revision compacted) const;
 

@@ -142,6 +142,9 @@ struct Progress {
   // If not zero, the follower needs a snapshot of this entry or a later one, whatever its log
   // holds.
   Index snapshot_wanted{};
+  // The snapshot that was too old to be sent, and until when the leader waits for the next one.
+  Index stale_snapshot{};
+  std::optional<Instant> fresh_snapshot_due{};
   // Whether the follower's disk or memory is nearly full. Until the follower answers, these copy
   // the leader's own flags, since servers of equal size fill up together.
   bool short_of_disk = false;

@@ -42,7 +42,7 @@ struct PersistBatch {
   std::optional<std::vector<MemberRecord>> member_records{};
   // Replaces the stored value of Recovered::contradicted.
   std::optional<bool> contradicted{};
-  // The disk is nearly full: the log's file should return its unused space to the file system.
+  // The log's file should return its unused space to the file system.
   bool shrink = false;
   // Replaces the stored value of Recovered::features.
   std::optional<FeatureNote> features{};

@@ -41,7 +41,7 @@ class KeptSnapshots {
     const Index last = last_index();
     std::erase_if(files_, [&](const SnapshotFile& file) {
       const Index index = index_of(file);
-      return (index < oldest_kept || (index < last && is_damaged(index))) && !is_sent(file);
+      return (index < oldest_kept || (index < last && is_unwanted(index))) && !is_sent(file);
     });
     ANCHOR_ASSERT(last_index() == last);
     std::vector<LogPosition> kept;
@@ -56,6 +56,14 @@ class KeptSnapshots {
     damaged_.insert(index);
     if (index == last_index()) request_new();
   }
+
+  // Entries up to this index, and snapshots before it, are removed as soon as a snapshot covers it
+  // and no follower needs them. Requires: the entry is applied.
+  void purge(Index index) {
+    purged_ = std::max(purged_, index);
+    compaction_due_ = true;
+  }
+  Index purged() const { return purged_; }
 
   // Asks the state machine for a snapshot: the newest one seems damaged, or is too old.
   void request_new() { requested_ = true; }
@@ -81,8 +89,10 @@ class KeptSnapshots {
 
  private:
   static Index index_of(const SnapshotFile& file) { return file.position.index; }
+  bool is_unwanted(Index index) const { return is_damaged(index) || index < purged_; }
 
   std::vector<SnapshotFile> files_;
+  Index purged_;
   std::set<Index> damaged_;
   std::optional<SnapshotFile> receiving_;
   std::uint64_t extra_log_bytes_ = 0;

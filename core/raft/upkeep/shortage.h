@@ -20,6 +20,7 @@ class Shortage {
 
   // The disk has become nearly full in this step.
   bool shrink_due() const { return shrink_due_; }
+  void request_shrink() { shrink_due_ = true; }
   // Makes the batch shrink the file then, and with each later compaction. Returns whether it does.
   bool take_unwritten(PersistBatch& batch) {
     batch.shrink = std::exchange(shrink_due_, false) || (disk_ && batch.compact_to);

@@ -24,6 +24,35 @@ bool has_values_of_retired(const kv::Compression& compression) {
   });
 }
 
+// Every member must hold the expanded values, not only a quorum.
+bool all_have_memory(const ReplicaState& replica) {
+  const auto* leader = std::get_if<raft::Leader>(&replica.raft.role());
+  if (leader == nullptr || replica.memory_room != MemoryRoom::kAmple ||
+      replica.raft.quorum_short_of_memory())
+    return false;
+  return std::ranges::none_of(leader->followers, [&](const auto& each) {
+    return each.second.short_of_memory && each.second.answers(replica.now);
+  });
+}
+
+kv::Expansion allowed_expansion(const ReplicaState& replica) {
+  if (!all_have_memory(replica)) return kv::Expansion::kNone;
+  const kv::Store& store = replica.store;
+  const bool waits = store.settings().compresses() && store.compression().in_the_way() != nullptr;
+  return waits ? kv::Expansion::kLeast : kv::Expansion::kAsNeeded;
+}
+
+// A value that was deleted during the job must not enter the log again, perhaps after a purge.
+kv::Command without_outdated_values(kv::Command command, const kv::Store& store) {
+  if (auto* pass = std::get_if<kv::Recompress>(&command.body)) {
+    std::erase_if(pass->values, [&](const kv::Recompress::Value& each) {
+      const kv::ItemRef item = store.find(each.key);
+      return !item || item->mod_revision() != each.mod_revision;
+    });
+  }
+  return command;
+}
+
 }  // namespace
 
 void CompressionUpkeep::begin(const ReplicaState& replica) {
@@ -51,6 +80,14 @@ void CompressionUpkeep::follow_rules(const ReplicaState& replica) {
   }
 }
 
+bool CompressionUpkeep::repeats_pass(const ReplicaState& replica) const {
+  const kv::Compression& compression = replica.store.compression();
+  if (!has_values_of_retired(compression)) return false;
+  const kv::Expansion expansion = allowed_expansion(replica);
+  return expansion == kv::Expansion::kAsNeeded ||
+         (expansion == kv::Expansion::kLeast && leading_->passed_digest != compression.digest());
+}
+
 std::optional<CompressionUpkeep::Due> CompressionUpkeep::due(const ReplicaState& replica) const {
   const kv::Store& store = replica.store;
   if (!leading_ || running_ || replica.applied_index < leading_->awaited ||
@@ -62,14 +99,12 @@ std::optional<CompressionUpkeep::Due> CompressionUpkeep::due(const ReplicaState&
   const bool trains = store.settings().compresses() && compression.has_room() &&
                       store.history().appended_bytes() >= leading_->training_due &&
                       store.size_bytes() >= replica.options.training_bytes;
-  const bool passes = leading_->pass_from || has_values_of_retired(compression);
+  const bool passes = leading_->pass_from || repeats_pass(replica);
   if ((trains || passes) && !replica.raft.quorum_short_of_disk() &&
       !replica.writes_delayed_until()) {
     if (trains) return Due{Task::kTrain, at};
-    // Only values that leave a retired dictionary may grow.
-    const bool has_memory =
-        replica.memory_room == MemoryRoom::kAmple && !replica.raft.quorum_short_of_memory();
-    if (has_memory || !has_values_of_retired(compression)) return Due{Task::kRecompress, at};
+    // The old forms of the values must leave the memory as fast as the new ones arrive.
+    if (!store.history().is_renewing()) return Due{Task::kRecompress, at};
   }
   if (unused_dictionary(store) == nullptr) return std::nullopt;
   return Due{Task::kDrop, std::max(at, leading_->rules_changed + replica.options.dictionary_grace)};
@@ -95,6 +130,9 @@ void CompressionUpkeep::advance(ReplicaState& replica) {
   job_ = CompressionJob{store};
   if (next->task == Task::kRecompress) {
     job_->recompress_from = leading_->pass_from.value_or("");
+    job_->expansion = allowed_expansion(replica);
+    if (!leading_->pass_from) leading_->passed_digest = store.compression().digest();
+    if (job_->expansion == kv::Expansion::kNone) leading_->passed_digest.reset();
     return;
   }
   std::uint64_t& interval = leading_->training_interval;
@@ -106,7 +144,8 @@ void CompressionUpkeep::job_done(ReplicaState& replica, const CompressionJobDone
   const std::optional<Task> task = std::exchange(running_, std::nullopt);
   if (!leading_ || !std::exchange(leading_->awaits_job, false)) return;
   leading_->pause_ends = replica.now + replica.options.compression_pause;
-  const bool proposed = !done.command || propose(replica, *done.command);
+  const bool proposed =
+      !done.command || propose(replica, without_outdated_values(*done.command, replica.store));
   if (task == Task::kRecompress && proposed) leading_->pass_from = done.next;
   if (task == Task::kTrain && !proposed) leading_->training_due = 0;
 }

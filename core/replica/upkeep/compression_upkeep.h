@@ -46,10 +46,13 @@ class CompressionUpkeep {
     std::uint64_t training_interval = 0;
     // The next key of the pass over all values; nullopt between passes.
     std::optional<std::string> pass_from{};
+    // Of the compression, when the last pass began that was allowed to expand values.
+    std::optional<std::uint64_t> passed_digest{};
     bool awaits_job = false;
   };
 
   void follow_rules(const ReplicaState& replica);
+  bool repeats_pass(const ReplicaState& replica) const;
   std::optional<Due> due(const ReplicaState& replica) const;
   bool propose(ReplicaState& replica, const kv::Command& command);
 

@@ -58,6 +58,7 @@ void SnapshotSchedule::saved(Instant now) {
   saving_ = false;
   largest_bytes_ = newest_bytes_;
   save_time_ = now - save_begun_;
+  resting_since_ = now;
 }
 
 void SnapshotSchedule::installed(const kv::Store& store) {
@@ -81,6 +82,7 @@ bool SnapshotSchedule::log_is_long_enough(const ReplicaState& replica) const {
     return bytes_since_snapshot_ >= options.snapshot_bytes + deferred_bytes(replica);
   }
   if (bytes_since_snapshot_ < options.snapshot_bytes) return false;
+  if (is_cheap(replica)) return true;
   // The time that a start needs for each of these, beside their bytes, as a number of bytes.
   constexpr std::uint64_t kEntryCost = 1024;
   constexpr std::uint64_t kChangeCost = 1024;
@@ -103,9 +105,23 @@ bool SnapshotSchedule::log_is_long_enough(const ReplicaState& replica) const {
   return bytes_since_snapshot_ + kEntryCost * entries_since_snapshot_ >= loading * percent / 100;
 }
 
+// At the full rate of writes, the log reaches its usual size sooner, so no more bytes are written.
+bool SnapshotSchedule::is_cheap(const ReplicaState& replica) const {
+  constexpr Duration kLeastRest = 30s;
+  constexpr std::uint64_t kAssumedBytesPerMillisecond = 64 << 10;
+  const std::uint64_t bytes = replica.store.snapshot_bytes();
+  const Duration save_time =
+      save_time_.value_or(std::chrono::milliseconds(bytes / kAssumedBytesPerMillisecond));
+  const Duration rested = replica.now - *resting_since_;
+  // The wait grows with the log, so it ends only if that grows by less than a quarter in each rest.
+  const auto quarters = static_cast<std::int64_t>(4 * bytes_since_snapshot_ / (bytes + 1));
+  return quarters > 0 && rested >= std::max(kLeastRest, 10 * quarters * save_time);
+}
+
 // Before the first entry is applied there is no state to save, and no configuration to save with
 // it.
 std::optional<SnapshotSave> SnapshotSchedule::take_due(ReplicaState& replica) {
+  if (!resting_since_) resting_since_ = replica.now;
   if (replica.serves() && std::exchange(retries_, false)) return state_to_save(replica);
   if (saving_ || !replica.serves() || replica.applied_index == raft::Index()) return std::nullopt;
   const bool requested = std::exchange(requested_, false);
@@ -158,20 +174,28 @@ bool SnapshotSchedule::has_shrunk(const ReplicaState& replica) const {
 }
 
 void HistoryCompaction::advance(ReplicaState& replica) {
-  const auto set_limit = [&](std::uint64_t bytes) {
-    return replica.propose(kv::ChangeSettings{{{"history_bytes", bytes}}});
-  };
+  const bool trims = std::exchange(trims_, false);
   if (!replica.raft.is_leader()) limit_to_restore_.reset();
-  if (limit_to_restore_ && set_limit(*limit_to_restore_)) limit_to_restore_.reset();
+  if (limit_to_restore_ && replica.propose(kv::ChangeSettings{{*limit_to_restore_}}))
+    limit_to_restore_.reset();
   if (limit_to_restore_ || !replica.raft.is_leader() || !replica.serves()) return;
-  if (!history_is_in_the_way(replica)) return;
   const kv::Store& store = replica.store;
-  // Wait for pending changes of the settings. They may already drop the history, or they may set an
-  // operator's new limit, which restoring the old limit would undo.
-  if (changes_settings_soon(replica) || !set_limit(0)) return;
-  if (!set_limit(store.settings().history_bytes)) {
-    limit_to_restore_ = store.settings().history_bytes;
+  if (history_is_in_the_way(replica)) {
+    lower_briefly(replica, {"history_bytes", store.settings().history_bytes}, 0);
+  } else if (trims && store.history().compacted() < store.compaction()) {
+    lower_briefly(replica, {"history_revisions", store.settings().history_revisions},
+                  store.revision() - store.compaction());
   }
+}
+
+// Waits for pending changes of the settings. They may already drop the history, or they may set an
+// operator's new limit, which restoring the old limit would undo.
+void HistoryCompaction::lower_briefly(ReplicaState& replica, kv::SettingValue usual,
+                                      std::uint64_t lowered) {
+  if (changes_settings_soon(replica) ||
+      !replica.propose(kv::ChangeSettings{{{usual.name, lowered}}}))
+    return;
+  if (!replica.propose(kv::ChangeSettings{{usual}})) limit_to_restore_ = std::move(usual);
 }
 
 }  // namespace anchor

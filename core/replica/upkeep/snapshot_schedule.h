@@ -16,7 +16,8 @@ namespace anchor {
 // The snapshot of a state that is larger than those entries comes later:
 //  - With a long log, it is due when replaying the entries would take a little longer than loading
 //    the snapshot (dissertation 5.1.3). So the cost of snapshots for each write does not depend on
-//    the size of the state.
+//    the size of the state. If writes are slow enough that saving takes little of the time, it is
+//    due at a quarter of that, which shortens starts and the log's file.
 //  - Otherwise it is deferred until the entries are as large, by at most
 //    raft::Options::deferred_bytes. The faster the log grows, the less it is deferred: it must be
 //    durable before the leader would delay writes.
@@ -56,6 +57,7 @@ class SnapshotSchedule {
 
   SnapshotSave state_to_save(const ReplicaState& replica);
   bool log_is_long_enough(const ReplicaState& replica) const;
+  bool is_cheap(const ReplicaState& replica) const;
   bool frees_space(const ReplicaState& replica) const;
   bool has_shrunk(const ReplicaState& replica) const;
   std::uint64_t deferred_bytes(const ReplicaState& replica) const;
@@ -71,24 +73,31 @@ class SnapshotSchedule {
   bool saving_ = false;
   bool retries_ = false;
   Instant save_begun_{};
-  std::optional<Duration> save_time_;  // nullopt before this process has saved a snapshot
+  std::optional<Instant> resting_since_;  // the last save's end, or the first step
+  std::optional<Duration> save_time_;     // nullopt before this process has saved a snapshot
   Period period_;
   // Whether an operator has requested a snapshot that is not started yet.
   bool requested_ = false;
 };
 
-// Drops the history of the keys when disks or memory are nearly full.
+// Drops the history of the keys when disks or memory are nearly full, and its oldest revision for a
+// purge.
 //
 // Deleted values stay in the history, and therefore in memory and in every snapshot. To drop them,
-// the leader sets the history limit (a replicated setting) to zero, and then restores it.
+// the leader lowers a limit of the history (a replicated setting), and then restores it.
 class HistoryCompaction {
  public:
+  // See TrimAsked.
+  void request_trim() { trims_ = true; }
   // Proposes the change of the limit if it is due. Call in every step.
   void advance(ReplicaState& replica);
 
  private:
-  // The limit that this leader must restore, after it has set the limit to zero.
-  std::optional<std::uint64_t> limit_to_restore_;
+  void lower_briefly(ReplicaState& replica, kv::SettingValue usual, std::uint64_t lowered);
+
+  bool trims_ = false;
+  // The limit that this leader must restore, after it has lowered it.
+  std::optional<kv::SettingValue> limit_to_restore_;
 };
 
 }  // namespace anchor

@@ -59,8 +59,9 @@ void status(Calls& calls, const Call& call) {
   calls.answer(call, std::move(response));
 }
 
-// anchor's files need no defragmentation.
+// The files shrink in the background, so the answer does not wait.
 void defragment(Calls& calls, const Call& call) {
+  calls.node().shrinker().hurry(server::boottime_now());
   calls.answer(call, calls.backend().known_revision());
 }
 

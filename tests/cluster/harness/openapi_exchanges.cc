@@ -37,6 +37,7 @@ const Exchanges kWithoutCluster{
     {{kGet}, "/events", 200},
     {{kGet, kHead}, "/metrics", 200},
     {{kPost}, "/snapshot", 503},
+    {{kPost}, "/purge", 503},
     {{kGet}, "/backup", 503},
     {{kGet}, "/backup/log", 503},
     {{kPost}, "/backup/report", 503, "", R"({"target": "a", "interval_ms": 1})"},
@@ -202,6 +203,7 @@ const Exchanges kLocks{
 
 const Exchanges kBounds{
     {{kGet, kHead}, "/settings", 200},
+    {{kPut}, "/settings?force=true", 200, "", R"({"lease_count": 1000000})"},
     {{kPut}, "/settings", 400, "", R"({"session_count": 0})"},
     {{kPut}, "/settings", 415, "Content-Type: text/plain\r\n", "{}"},
     {{kPost}, "/session", 200},
@@ -319,6 +321,7 @@ const Exchanges kAtLevel4{
     {{kPut, kPost, kPut, kPost}, "/kv/a?large=true", 200, "", std::string(3 << 19, 'v')},
     {{kPost}, "/snapshot", 200},
     {{kGet}, "/backup/log?from=1", 410},
+    {{kPost}, "/purge", 200},
     {{kPut, kPost}, "/kv/a?large=true", 413, "", std::string((3 << 19) + 1, 'v')},
     {{kPost},
      "/txn",

@@ -47,7 +47,7 @@ class CompressingReplicas : public testing::Test {
     }
     const kv::RecompressionStep step =
         kv::recompress_from(job.store, *job.recompress_from, 4000,
-                            kv::compressor_for(job.store.compression().current()));
+                            kv::compressor_for(job.store.compression().current()), job.expansion);
     if (step.command.values.empty()) return {.next = step.next};
     return {step.command, step.next};
   }
@@ -203,6 +203,61 @@ TEST_F(CompressingReplicas, LeaderRefusesValueThatWasDamagedOnItsWay) {
     EXPECT_TRUE(servers_[number].answer<WriteApplied>(control)) << number;
   }
   EXPECT_EQ(version_of(leader(), "b"), 0U);
+}
+
+TEST_F(CompressingReplicas, OneFollowerThatIsShortOfMemoryStopsExpansion) {
+  compress_ten_values();
+  servers_[3].step({MemoryRoom::kShort});
+  run_for(1s);
+  apply(kv::ChangeSettings{{{"compression", 0}}});
+  run_for(2s);
+  EXPECT_EQ(compression().items(), 10U);
+  servers_[3].step({MemoryRoom::kAmple});
+  run_for(2s);
+  EXPECT_EQ(compression().items(), 0U);
+}
+
+TEST_F(CompressingReplicas, ValuesShrinkUnderShortageAlthoughOthersMustWait) {
+  compress_ten_values();
+  apply(kv::json_put("plain"));
+  leader().step({MemoryRoom::kShort});
+  apply(kv::ChangeCompression{.excluded = std::vector<std::string>{"1"}});
+  run_for(2s);
+  EXPECT_EQ(kv::dictionary_of(leader().store(), "1"), 1U);
+  EXPECT_GT(kv::dictionary_of(leader().store(), "plain"), 1U);
+}
+
+TEST_F(CompressingReplicas, FullTableOfDictionariesExpandsOnlyExcludedValues) {
+  compress_ten_values();
+  // The history keeps each dictionary.
+  for (std::uint64_t round = 1; compression().has_room(); ++round) {
+    ASSERT_LT(round, 20U);
+    apply(kv::json_put("0", round));
+    apply(kv::ChangeCompression{.retires_dictionaries = true});
+    run_for(1s);
+  }
+  apply(kv::ChangeCompression{.excluded = std::vector<std::string>{"1"}});
+  run_for(2s);
+  ASSERT_FALSE(compression().current());
+  EXPECT_EQ(compression().items(), 9U);
+  apply(kv::Compact{leader().store().revision()});
+  run_for(10s);
+  ASSERT_TRUE(compression().current());
+  EXPECT_EQ(compression().held().back().items, 9U);
+}
+
+TEST_F(CompressingReplicas, ValueThatWasDeletedDuringJobStaysOutOfLog) {
+  write(10);
+  leader().step({result_of(leader().take_compression_job().value())});
+  servers_.settle();
+  servers_.heartbeat(leader_);
+  const CompressionJobDone done = result_of(leader().take_compression_job().value());
+  apply(kv::DeleteRange{kv::KeyRange::of_key("0")});
+  leader().step({done});
+  const raft::Log& log = leader().replica().raft().log();
+  const auto command =
+      kv::decode_command(std::get<raft::Command>(log.at(log.last().index).payload).payload);
+  EXPECT_EQ(std::get<kv::Recompress>(command.value().body).values.at(0).key, "1");
 }
 
 }  // namespace

@@ -203,5 +203,66 @@ TEST(LongLog, DeletingAllKeysDoesNotStopWrites) {
   write(servers, "a");
 }
 
+TEST(LongLog, IsCutAtQuarterOfStateIfSavesTakeLittleOfTheTime) {
+  for (const Duration save_time : {1s, 10s}) {
+    Servers servers = filled(kv::level_of(kv::Capability::kLongLog), 1 << 30);
+    servers[1].step({SnapshotAsked{}});
+    const SnapshotSave first = servers[1].take_snapshot_save().value();
+    servers[1].wait(save_time);
+    servers[1].step({saved(first)});
+    for (int i = 0; i < 30; ++i) write(servers, "0");
+    servers[1].wait(std::max<Duration>(30s, 10 * save_time) - 1s);
+    write(servers, "0");
+    EXPECT_FALSE(servers[1].take_snapshot_save());
+    servers[1].wait(2s);
+    write(servers, "0");
+    EXPECT_TRUE(servers[1].take_snapshot_save());
+  }
+}
+
+// The learner n2 joins a leader whose snapshot is followed by a long log.
+class LearnerAfterOldSnapshot : public testing::Test {
+ protected:
+  LearnerAfterOldSnapshot() {
+    servers_.elect(1);
+    write(servers_, "first");
+    servers_[1].step({SnapshotAsked{}});
+    old_ = saved(servers_[1].take_snapshot_save().value());
+    servers_[1].step({old_});
+    for (int i = 0; i < 65; ++i) write(servers_, "large", std::string(1 << 20, 'v'));
+    servers_[1].administer(raft::AddServer{.id = id_of(2),
+                                           .address = "n2:9001",
+                                           .http_address = "n2:8001",
+                                           .join_token = 1,
+                                           .learner = true});
+    servers_.settle();
+    servers_.join(1);
+    servers_.heartbeat(1);
+  }
+
+  std::optional<raft::SnapshotFile> sent_file() {
+    servers_.heartbeat(1);
+    const auto& role = std::get<raft::Leader>(servers_[1].replica().raft().role());
+    const auto* sending = std::get_if<raft::SendSnapshot>(&role.follower(id_of(2))->state);
+    return sending != nullptr ? std::optional(sending->file) : std::nullopt;
+  }
+
+  Servers servers_{1, {.raft = {.trailing_bytes = 0}, .snapshot_bytes = 1 << 30}};
+  SnapshotSaved old_;
+};
+
+TEST_F(LearnerAfterOldSnapshot, GetsNewOne) {
+  EXPECT_FALSE(sent_file());
+  const SnapshotSaved fresh = saved(servers_[1].take_snapshot_save().value());
+  servers_[1].step({fresh});
+  EXPECT_TRUE(sent_file() == fresh.file);
+}
+
+TEST_F(LearnerAfterOldSnapshot, GetsOldOneIfSaveFails) {
+  for (int i = 0; i < 1000 && !sent_file(); ++i) {
+  }
+  EXPECT_TRUE(sent_file() == old_.file);
+}
+
 }  // namespace
 }  // namespace anchor::long_log_test

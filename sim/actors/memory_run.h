@@ -1,0 +1,12 @@
+#pragma once
+
+#include "sim/actors/driver.h"
+#include "sim/world/choices.h"
+
+namespace anchor::sim {
+
+// Fills nearly half of Setup::memory_bytes with plain values, and raises the feature level. Then
+// writes, deletes, restarts and changes the rules of compression. MemoryUse has the check.
+void fill_memory(Driver& driver, Choices& choices);
+
+}  // namespace anchor::sim
