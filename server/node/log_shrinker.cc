@@ -69,7 +69,7 @@ void LogShrinker::begin(bool purges, Done done) {
   // The copy must leave as much space to the log, and usually that for the next snapshot.
   const std::uint64_t room = 2 * largest_file_for(replica_.raft().log()) + kSmallGainBytes +
                              (purges ? 0 : replica_.store().snapshot_bytes() / 4 * 5);
-  auto prepared = std::make_shared<Result<Offer>>();
+  auto prepared = std::make_shared<Result<Offer>>(failure("not prepared"));
   lane_.run([this, prepared, purges, room] { *prepared = prepare(purges, room); },
             [this, prepared] {
               if (!*prepared) return done_(std::unexpected(prepared->error()));
