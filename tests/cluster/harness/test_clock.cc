@@ -26,8 +26,9 @@ using std::chrono::nanoseconds;
 // A heartbeat is due every 50 ms, and passes three threads until the leader has its answer. Each
 // may delay it by this time, and the sum must stay below the election timeout of 300 ms.
 constexpr nanoseconds kLongestDelay = 50ms;
-// Longer skips would often let two servers campaign at the same time.
-constexpr nanoseconds kSkip = 40ms;
+// A skip makes timers late by half of it on average, and at 15 ms a server counts as starved. Long
+// skips would also often let two servers campaign at the same time.
+constexpr nanoseconds kSkip = 24ms;
 
 struct Thread {
   pid_t process = 0;
