@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "core/raft/types/configuration.h"
 #include "core/storage/snapshot_codec.h"
 #include "tests/core/kv/compressed_values.h"
 
