@@ -125,7 +125,7 @@ std::optional<Advantage> advantage_of(const State& state, const Leader& leader,
   const Options& options = state.options;
   const Duration lag = state.measurements.lag();
   // Some timers of a starved process are on time by chance. That must not undo the count so far.
-  const Duration starved_lag = Measurements::kStarvedLag / (leader.outdone > 0 ? 2 : 1);
+  const Duration starved_lag = Measurements::kStarvedLag / (leader.was_starved ? 2 : 1);
   if (options.moves_for_speed && lag >= starved_lag && lag > 3 * other.lag)
     return Advantage::kProcessor;
   if (other.priority > options.leader_priority) return Advantage::kPriority;
@@ -213,12 +213,15 @@ void hand_over_if_outdone(State& state, Leader& leader) {
   const Fitness* fitness = rival != nullptr ? fitness_of(state, *rival) : nullptr;
   const auto advantage = fitness != nullptr ? advantage_of(state, leader, *fitness) : std::nullopt;
   leader.outdone = advantage ? leader.outdone + 1 : std::max(leader.outdone - 1, 0);
+  leader.was_starved =
+      leader.outdone > 0 && (leader.was_starved || advantage == Advantage::kProcessor);
   if (leader.outdone <= 1) leader.distance_in_doubt = false;
   if (advantage == Advantage::kDistance &&
       !is_much_nearer(*fitness, own_distance(state, leader, Queues::kBeforeAllLinks)))
     leader.distance_in_doubt = true;
   if (!advantage || leader.outdone < kPatience) return;
   leader.outdone = 0;
+  leader.was_starved = false;
   note_tried(state, rival->peer.id);
   if (advantage != Advantage::kDistance || !leader.distance_in_doubt)
     return move_to(state, leader, *rival, *advantage);

@@ -266,6 +266,8 @@ struct Leader {
   int outdone = 0;
   // In one of those rounds, the leader's own entries could explain its distance.
   bool distance_in_doubt = false;
+  // In one of those rounds, this process was short of processor time.
+  bool was_starved = false;
   // When to update the member records next.
   Instant member_records_due{};
 };

@@ -77,6 +77,15 @@ TEST(Placement, StarvedLeaderYieldsToLowerPriorityAndRests) {
   EXPECT_EQ(leader.raft().state().rest.next, std::chrono::minutes(20));
 }
 
+TEST(Placement, SlightlyLateLeaderYieldsToPriorityWithoutRest) {
+  Server leader = make_pinging_leader();
+  ASSERT_EQ(successor_within(leader, 60s, {.second = {.priority = 1}, .step = 23ms}), 2);
+  const State& state = leader.raft().state();
+  ASSERT_GT(state.measurements.lag(), Measurements::kStarvedLag / 2);
+  ASSERT_LT(state.measurements.lag(), Measurements::kStarvedLag);
+  EXPECT_LT(state.rest.until, leader.now());
+}
+
 TEST(Placement, StarvedLeaderStaysIfOthersAreStarvedToo) {
   Server leader = make_pinging_leader();
   EXPECT_FALSE(successor_within(leader, 60s, {{.lag = 40ms}, {.lag = 40ms}, 100ms}));
