@@ -198,7 +198,6 @@ bool Server::turn() {
 void Server::tick() {
   clients_.tick();
   tls_.tick();
-  if (node_) unconfirmed_->follow(node_->replica());
   if (options_.as_etcd && !shutdown_.begun()) follow_etcd_lifecycle();
   if (history_.mending() && node_ && !node_->mends() && directory_.is_at_its_path())
     history_.set_mending(false);

@@ -121,6 +121,9 @@ enum class MemoryRoom : std::uint8_t {
   kTight,  // a leader drops the history
   kShort,  // writes that need space are refused, unless a quorum has more room
 };
+// The last two begin when objects take this share of the memory limit.
+inline constexpr std::uint64_t kTightMemoryPercent = 65;
+inline constexpr std::uint64_t kShortMemoryPercent = 70;
 
 // The Unix time of this step. Send it at the start, and when the system's clock was set. It only
 // dates the log for backups (LogDates), and no decision depends on it.

@@ -98,7 +98,12 @@ std::string FileKeeper::missing_file() const {
 Result<void> FileKeeper::check() {
   if (next_attempt_) return Clock::now() < *next_attempt_ ? Result<void>() : write_again();
   std::string path = missing_file();
-  if (path.empty()) return {};
+  if (path.empty()) {
+    // If the file stays, the next start only asks the other members once more.
+    if (caught_up_.load(std::memory_order_relaxed) && guards_.release(kUnconfirmedCommitFile))
+      static_cast<void>(directory_.remove_file(kUnconfirmedCommitFile));
+    return {};
+  }
   next_attempt_ = Clock::now() + kPauseBeforeAttempt;
   publish({.number = loss().number + 1, .lasts = true, .path = std::move(path)});
   return {};

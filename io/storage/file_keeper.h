@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
@@ -38,9 +39,11 @@ class FileKeeper {
   // Both must outlive this object.
   FileKeeper(DataDirectory& directory, LogStore& store) : directory_(directory), store_(store) {}
 
-  // These two never wait for the disk.
+  // These three never wait for the disk.
   void need_snapshot(std::optional<raft::LogPosition> position);
   Loss loss() const;
+  // The member has stored all that its leader has committed, so kUnconfirmedCommitFile can go.
+  void note_caught_up() { caught_up_.store(true, std::memory_order_relaxed); }
 
   // Does LogStore::commit(), and returns when the next start would find the batches.
   Result<void> commit(std::span<const raft::PersistBatch> batches);
@@ -64,7 +67,7 @@ class FileKeeper {
   std::mutex disk_mutex_;  // held while these are used
   DataDirectory& directory_;
   LogStore& store_;
-  const StartGuards guards_{directory_.path()};
+  StartGuards guards_{directory_.path()};
   std::optional<Clock::time_point> next_attempt_;  // set while a loss lasts
   bool finished_ = false;
   std::condition_variable wakes_;
@@ -72,6 +75,8 @@ class FileKeeper {
   mutable std::mutex state_mutex_;  // held only to copy these
   std::optional<raft::LogPosition> snapshot_;
   Loss loss_;
+
+  std::atomic<bool> caught_up_ = false;
 };
 
 }  // namespace anchor::io

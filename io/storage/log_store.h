@@ -15,7 +15,6 @@
 #include "core/kv/store/store.h"
 #include "core/raft/types/configuration.h"
 #include "core/raft/types/step.h"
-#include "core/repair/damage.h"
 #include "core/storage/recovery.h"
 #include "io/storage/data_directory.h"
 #include "io/storage/disk_snapshot_files.h"
@@ -23,6 +22,7 @@
 #include "io/storage/hard_state_copy.h"
 #include "io/storage/lmdb.h"
 #include "io/storage/lmdb_check.h"
+#include "io/storage/member_loading.h"
 #include "io/storage/obsolete_records.h"
 #include "io/storage/removed_file.h"
 #include "io/storage/smaller_copy.h"
@@ -32,52 +32,21 @@ namespace anchor::io {
 
 struct OpenedLogStore;
 
-struct LogStoreOpening {
-  raft::ServerId expected_id{};  // as in storage::StoredMember
-  // Fails if the last commit is incomplete, so that other members can be asked about it first.
-  bool doubts_torn_commit = false;
-  // Written together with the count of this start.
-  std::optional<repair::Mends> mends{};
-};
-
-// A member's state as a start has read it, with what that start must write.
-struct LoadedMember {
-  storage::RecoveredMember recovered;
-  std::optional<WriteAheadFile::Move> write_ahead;
-  raft::Index discarded_index;  // as in the database
-  raft::Index skipped_index;    // later, if the write-ahead file has cut the log
-  repair::Mends mends;
-};
-
 // A member's log and hard state on disk: the database raft.db, the file "hardstate" with a
 // second copy of the hard state, and from feature level 3 on the write-ahead file raft.wal. Changes
 // are durable when `commit` has returned and no file is missing. Any thread may call it, but only
 // one at a time.
 class LogStore {
  public:
-  // The newest entries, of this size, must stay in memory: read_entries() does not look into the
-  // write-ahead file.
-  static constexpr std::uint64_t kTailBytes = 2 * wal::kLargestFileBytes;
-
   // Opens a member's state and counts this start, durably. Returns nullopt if the directory holds
   // no member's state. If the state is damaged or cannot be read, returns an error and leaves the
-  // log and the hard state unchanged. Committed entries before the last kTailBytes are applied to
-  // the state, and released.
+  // log and the hard state unchanged. Committed entries before the last kLogTailBytes are applied
+  // to the state, and released.
   static Result<std::optional<OpenedLogStore>> open(const DataDirectory& directory,
                                                     const LogStoreOpening& opening = {});
 
-  // The three parts of open(). load() changes nothing, and needs rewritten meta pages only after a
-  // failed commit. count_start() always needs them.
-  static Result<LmdbFileFound> check(const std::string& directory, LmdbMetaPages meta_pages);
-  static Result<std::optional<LoadedMember>> load(const std::string& directory,
-                                                  const LmdbFileFound& database,
-                                                  const LogStoreOpening& opening);
+  // The last part of open(). Requires: check_database() has rewritten the meta pages.
   static Result<OpenedLogStore> count_start(const DataDirectory& directory, LoadedMember loaded);
-
-  // Reads a member's files without changing them. Requires: no server runs in the directory, and
-  // `database_path` is its raft.db, or a copy, that check_lmdb_file() has accepted.
-  static Result<storage::StoredMember> read(const std::string& directory,
-                                            const std::string& database_path);
 
   // Makes the directory a member's, and opens it. After a crash it is a member's directory
   // completely, or not at all. Requires: it holds no member's state, `initial.boot` is zero, the

@@ -27,7 +27,8 @@ Result<void> write_with_folders(const std::filesystem::path& directory,
 
 StartGuards::StartGuards(std::string directory) : directory_(std::move(directory)) {
   const std::filesystem::path path = directory_;
-  for (const auto& file : {path / kForcedFile, path / "member" / "wal" / kTakeoverMarkFile}) {
+  for (const auto& file : {path / kForcedFile, path / kUnconfirmedCommitFile,
+                           path / "member" / "wal" / kTakeoverMarkFile}) {
     if (const auto contents = read_file(file); contents && *contents)
       guards_.push_back({FilePlace(file), **contents});
   }
@@ -51,6 +52,11 @@ Result<void> StartGuards::write_missing_files() const {
     if (!done) return done;
   }
   return {};
+}
+
+bool StartGuards::release(std::string_view name) {
+  return std::erase_if(guards_,
+                       [&](const Guard& each) { return each.place.path().ends_with(name); }) > 0;
 }
 
 }  // namespace anchor::io

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "io/storage/lmdb_check.h"
-#include "io/storage/log_store.h"
+#include "io/storage/member_loading.h"
 
 namespace anchor::io {
 namespace {
@@ -36,7 +36,7 @@ Result<storage::StoredMember> read_database(const std::string& directory) {
   const auto found = check_lmdb_file(path, LmdbMetaPages::kLeave);
   if (!found) return as_error(found.error());
   if (found->transaction == 0) return failure("raft.db is empty");
-  if (!found->failed_commit) return LogStore::read(directory, path);
+  if (!found->failed_commit) return read_stored_member(directory, path);
 
   // A meta page needs repair, which is done in a temporary copy.
   const std::unique_ptr<std::FILE,
@@ -50,7 +50,7 @@ Result<storage::StoredMember> read_database(const std::string& directory) {
   if (error)
     return std::unexpected(system_error("cannot make a temporary copy of " + path, error.value()));
   if (const auto repaired = check_lmdb_file(copy); !repaired) return as_error(repaired.error());
-  return LogStore::read(directory, copy);
+  return read_stored_member(directory, copy);
 }
 
 }  // namespace

@@ -33,11 +33,12 @@ class MemoryBudget {
   }
 
   // Below this much resident memory, the room is ample.
-  std::uint64_t ample_bytes() const { return percent(kTightPercent); }
+  std::uint64_t ample_bytes() const { return percent(kTightMemoryPercent); }
   // Returns the room that is left. A shortage ends a little later than it began.
   MemoryRoom room(const MemoryUse& use, MemoryRoom before) const {
     const std::uint64_t slack = before == MemoryRoom::kShort ? percent(2) : 0;
-    if (use.allocated_bytes + slack >= percent(70) || use.resident_bytes + slack >= percent(85)) {
+    if (use.allocated_bytes + slack >= percent(kShortMemoryPercent) ||
+        use.resident_bytes + slack >= percent(85)) {
       return MemoryRoom::kShort;
     }
     return use.allocated_bytes >= ample_bytes() ? MemoryRoom::kTight : MemoryRoom::kAmple;
@@ -57,7 +58,6 @@ class MemoryBudget {
 
  private:
   static constexpr std::uint64_t kMiB = 1 << 20;
-  static constexpr std::uint64_t kTightPercent = 65;
 
   std::uint64_t percent(std::uint64_t share) const { return limit_bytes_ / 100 * share; }
 

@@ -27,7 +27,8 @@ void LogShrinker::tick(Instant now) {
   if (is_busy() || now < next_attempt_) return;
   const raft::State& state = replica_.raft().state();
   const bool hurried = now < hurried_until_;
-  if (hurried && replica_.saves_snapshot()) hurried_until_ = now + kFreeLongEnough;
+  if (hurried && replica_.saves_snapshot() && state.snapshot_index() == snapshot_at_hurry_)
+    hurried_until_ = now + kFreeLongEnough;
   const std::uint64_t needed = largest_file_for(state.log);
   const std::uint64_t file_bytes = store_.database_bytes();
   // On a nearly full disk, the replica shrinks the file with each cut.
@@ -53,6 +54,7 @@ void LogShrinker::tick(Instant now) {
 void LogShrinker::hurry(Instant now) {
   hurried_until_ = now + kFreeLongEnough;
   const raft::State& state = replica_.raft().state();
+  snapshot_at_hurry_ = state.snapshot_index();
   if (replica_.saves_snapshot() || replica_.applied_index() <= state.snapshot_index()) return;
   const std::uint64_t stored =
       state.log.bytes_between(state.snapshot_index(), replica_.applied_index()) +

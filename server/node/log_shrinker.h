@@ -31,7 +31,8 @@ class LogShrinker {
 
   // Call about ten times a second.
   void tick(Instant now);
-  // For the next minute, shrinks without waiting, and for a smaller gain.
+  // Shrinks without waiting, and for a smaller gain, for a minute. That minute begins again when
+  // the first save within it ends.
   void hurry(Instant now);
   // Begins a copy that also replaces raft.wal, unless another is in progress. `done` gets the last
   // entry that both files now lack; zero if the copy must be repeated.
@@ -61,6 +62,7 @@ class LogShrinker {
   const std::function<void(Input)> input_;
   std::optional<Instant> mostly_free_since_;
   Instant hurried_until_{};
+  raft::Index snapshot_at_hurry_;
   Instant next_attempt_{};
   std::optional<Offer> offer_;
   Done done_;

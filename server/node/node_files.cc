@@ -28,6 +28,7 @@ void NodeFiles::follow_replica() {
 }
 
 void NodeFiles::look() {
+  if (replica_.has_stored_leaders_commits()) keeper_.note_caught_up();
   if (!lane_.idle()) return report();
   auto looked = std::make_shared<Result<void>>();
   lane_.run([this, looked] { *looked = keeper_.look(); },

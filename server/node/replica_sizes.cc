@@ -73,7 +73,7 @@ ReplicaOptions fitting_replica_options(const Options& options, std::uint64_t fea
                                   .snapshot_bytes_per_second = options.snapshot_bytes_per_second,
                                   .trailing_bytes = sizes.trailing_bytes,
                                   .log_bytes = sizes.log_bytes,
-                                  .tail_bytes = io::LogStore::kTailBytes},
+                                  .tail_bytes = io::kLogTailBytes},
                          .leader_wait = 4 * options.election_timeout,
                          .memory_bytes = memory.limit_bytes() / 4 * 3,
                          .snapshot_bytes = sizes.snapshot_bytes,

@@ -64,13 +64,13 @@ start::MemberData examine_member(const std::string& directory, const Options& op
 
 start::MemberData load_member(const Options& options, DirectoryUse use, DirectoryReading& reading) {
   const std::string directory = io::whole_path(options.dir);
-  const auto database = io::LogStore::check(directory, io::LmdbMetaPages::kLeave);
+  const auto database = io::check_database(directory, io::LmdbMetaPages::kLeave);
   if (!database) return examine_member(directory, options, database.error(), reading);
   reading.database = *database;
   if (database->failed_commit && use != DirectoryUse::kMetaPagesRewritten)
     return start::InterruptedCommit{};
   auto member =
-      io::LogStore::load(directory, *database,
+      io::load_if_member(directory, *database,
                          {.expected_id = raft::ServerId(options.id), .doubts_torn_commit = true});
   if (!member) return examine_member(directory, options, member.error(), reading);
   if (!*member) return start::NoMember{};

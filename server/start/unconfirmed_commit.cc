@@ -6,16 +6,6 @@
 
 namespace anchor::server {
 
-void UnconfirmedCommit::follow(const Replica& replica) {
-  if (!is_noted_ || !directory_.is_at_its_path()) return;
-  if (replica.has_stored_leaders_commits()) {
-    is_noted_ = !directory_.remove_file(io::kUnconfirmedCommitFile);
-  } else if (!io::has_entry(directory_.path(), io::kUnconfirmedCommitFile)) {
-    // The file has vanished. After an error, the next call tries again.
-    static_cast<void>(directory_.write_file_durably(io::kUnconfirmedCommitFile, {}));
-  }
-}
-
 void UnconfirmedCommit::refused_as_outdated(const raft::State& state,
                                             const std::string& refusal) const {
   if (!at_start_ || !directory_.is_at_its_path()) return;

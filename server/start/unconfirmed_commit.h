@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "core/replica/replica.h"
+#include "core/raft/state.h"
 #include "io/storage/data_directory.h"
 #include "server/process/server_log.h"
 
@@ -17,8 +17,6 @@ class UnconfirmedCommit {
   UnconfirmedCommit(const io::DataDirectory& directory, Log& log)
       : directory_(directory), log_(log) {}
 
-  // Call from time to time.
-  void follow(const Replica& replica);
   // Call when a member refuses this one for its short log. Ends the process if the commit may
   // explain that.
   void refused_as_outdated(const raft::State& state, const std::string& refusal) const;
@@ -28,7 +26,6 @@ class UnconfirmedCommit {
   Log& log_;
   // The others judge a process by the log with which it has started.
   const bool at_start_ = io::has_entry(directory_.path(), io::kUnconfirmedCommitFile);
-  bool is_noted_ = at_start_;
 };
 
 }  // namespace anchor::server

@@ -8,6 +8,7 @@
 
 #include "core/storage/snapshot_directory.h"
 #include "server/process/system.h"
+#include "server/streams/snapshot_requests.h"
 
 namespace anchor::server {
 namespace {
@@ -95,9 +96,7 @@ void PurgeRequests::tick() {
   const raft::State& state = node_.raft().state();
   const raft::Index index = waiting_.front().index;
   if (state.snapshot_index() < index) {
-    const NodeSnapshots& snapshots = node_.snapshots();
-    if (!snapshots.writing() && !snapshots.has_room()) return refuse_all(no_room_for_snapshot());
-    if (snapshots.fails()) refuse_all(snapshot_not_saved());
+    if (const auto error = obstacle_to_save(node_.snapshots())) refuse_all(*error);
     return;
   }
   if (state.log.base().index < index || state.snapshots.all().front().position.index < index)

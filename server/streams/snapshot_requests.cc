@@ -50,7 +50,7 @@ void SnapshotRequests::take(Client client) {
 
   const bool busy = node_.replica().saves_snapshot() || !waiting_.empty();
   if (busy && !waiting.request.wants_file) {
-    return refuse(waiting, obstacle().value_or(snapshot_in_progress()));
+    return refuse(waiting, obstacle_to_save(node_.snapshots()).value_or(snapshot_in_progress()));
   }
   waiting_.push_back(waiting);
   turn();
@@ -92,7 +92,7 @@ void SnapshotRequests::serve_from_file() {
   if (node_.raft().commit_index() == raft::Index()) return refuse_all(nothing_committed());
   const auto is_plain = [this](const Waiting& each) { return needs_plain_values(each.request); };
   if (std::ranges::all_of(waiting_, is_plain)) return;
-  if (const auto error = obstacle()) return refuse_all(*error);
+  if (const auto error = obstacle_to_save(node_.snapshots())) return refuse_all(*error);
   // After a start, the log is applied in many steps. A snapshot before the last one is too old.
   const raft::Index wanted = std::ranges::max(waiting_, {}, &Waiting::committed).committed;
   if (!node_.replica().saves_snapshot() && node_.replica().applied_index() >= wanted)
@@ -156,8 +156,7 @@ void SnapshotRequests::answer(const Waiting& waiting, std::shared_ptr<const io::
                                               waiting.wake, waiting.memory_claim));
 }
 
-std::optional<ApiError> SnapshotRequests::obstacle() const {
-  const NodeSnapshots& snapshots = node_.snapshots();
+std::optional<ApiError> obstacle_to_save(const NodeSnapshots& snapshots) {
   if (!snapshots.writing() && !snapshots.has_room()) return no_room_for_snapshot();
   return snapshots.fails() ? std::optional(snapshot_not_saved()) : std::nullopt;
 }

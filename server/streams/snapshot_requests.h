@@ -25,7 +25,10 @@ struct SnapshotRequest {
   kv::Right right() const { return wants_file ? kv::Right::kBackup : kv::Right::kOperate; }
 };
 
-// Serves these requests. A request waits until there is a snapshot that is new enough, and until
+// Returns why no new snapshot can be expected now; nullopt if one can.
+std::optional<ApiError> obstacle_to_save(const NodeSnapshots& snapshots);
+
+// Serves snapshot requests. A request waits until there is a snapshot that is new enough, and until
 // that is verified.
 class SnapshotRequests {
  public:
@@ -93,8 +96,6 @@ class SnapshotRequests {
   std::function<void(Result<io::SnapshotBackups::Opened>)> when_opened(const Waiting& waiting);
   void opened(const Waiting& waiting, const io::SnapshotBackups::Opened& opened);
   void answer(const Waiting& waiting, std::shared_ptr<const io::Backup> backup);
-  // Returns why no new snapshot can be expected now; nullopt if one can.
-  std::optional<ApiError> obstacle() const;
   static void refuse(const Waiting& waiting, const ApiError& error) {
     waiting.answered(std::unexpected(error));
   }

@@ -24,9 +24,9 @@ bool MemoryUse::follow(const kv::Store& store, std::uint64_t limit_bytes, Instan
   constexpr Duration kLongestWaste = 5s;
   const std::uint64_t held = held_bytes(store);
   const std::uint64_t percent = 100 * held / limit_bytes;
-  const MemoryRoom room = percent >= 70   ? MemoryRoom::kShort
-                          : percent >= 65 ? MemoryRoom::kTight
-                                          : MemoryRoom::kAmple;
+  const MemoryRoom room = percent >= kShortMemoryPercent   ? MemoryRoom::kShort
+                          : percent >= kTightMemoryPercent ? MemoryRoom::kTight
+                                                           : MemoryRoom::kAmple;
   if (room != MemoryRoom::kShort || store.snapshot_bytes() > limit_bytes / 2) {
     wasted_since_.reset();
   } else if (!wasted_since_) {

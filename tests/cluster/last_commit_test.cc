@@ -105,7 +105,11 @@ TEST(LastCommit, EachStartAsksUntilServerHasCaughtUp) {
   ASSERT_TRUE(lost.damaged.logs("member of a cluster", earlier)) << lost.damaged.output();
   ASSERT_TRUE(lost.damaged.get("/status"));
   ASSERT_TRUE(std::filesystem::remove(note));
-  ASSERT_TRUE(eventually([&] { return std::filesystem::exists(note); }));
+  const std::string database = lost.damaged.data_directory() + "/raft.db";
+  ASSERT_TRUE(std::filesystem::remove(database));
+  ASSERT_TRUE(lost.damaged.logs("the vanished files are written again", earlier));
+  ASSERT_TRUE(eventually([&] { return std::filesystem::exists(database); }));
+  ASSERT_TRUE(std::filesystem::exists(note));
   lost.damaged.kill();
   lost.lagging.start();
   lost.damaged.start();

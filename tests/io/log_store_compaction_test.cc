@@ -222,7 +222,7 @@ TEST(LogStoreCompaction, ReadsEveryEntryBeforeTail) {
   ASSERT_TRUE(member.commit(
       {.id = {}, .features = raft::FeatureNote{kv::level_of(kv::Capability::kLongLog)}}));
   const raft::Command large{Bytes::copy_of(std::string(20'000, 'v'))};
-  const std::uint64_t tail = (LogStore::kTailBytes / large.payload.size()) + 1;
+  const std::uint64_t tail = (kLogTailBytes / large.payload.size()) + 1;
   std::vector<raft::Entry> all;
   for (std::uint64_t batch = 0; all.size() < 2 * tail; ++batch) {
     auto entries = entries_of(all.size() + 1, all.size() + 1 + (batch % 6), 1);
