@@ -62,6 +62,7 @@ const Progress* successor_with_faster_disk(const State& state, const Leader& lea
   // A disk that takes this long is not just slow, so any working one is better.
   constexpr Duration kHung = 10s;
   const Instant since = *state.writes.oldest_began();
+  if (state.now - since < state.writes.replacing_time(state.now)) return nullptr;
   const auto faster = [&](const Progress& each) { return stores_faster(state, each, since); };
   if (state.now - since >= kHung) return best_of(state, leader, faster);
   // This disk was as slow when the server won its election, so the others may be no better.

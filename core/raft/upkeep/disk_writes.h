@@ -49,6 +49,14 @@ class DiskWrites {
     return now - hard_state_stored_ < LastingDelay::kMemory ? hard_state_time_ : Duration();
   }
 
+  // Returns how long a sound disk may need for an unfinished batch that replaces files; zero if
+  // there is none.
+  Duration replacing_time(Instant now) const {
+    constexpr int kSyncs = 20;
+    if (replacing_write_ <= durable_) return {};
+    return kSyncs * std::min<Duration>(sync_time_.peak(now), 1s);
+  }
+
   // Call after each change of the hard state. State::send() then holds messages back until this
   // step's batch is durable, so no other server learns of a term or vote that a crash could undo.
   void hard_state_changed() { hard_state_write_ = next_; }
@@ -75,6 +83,7 @@ class DiskWrites {
     if (!std::exchange(requested_, false) && !batch.hard_state && !due) return false;
     if (unstored) batch.commit_index = stored_commit_index_ = commit_index;
     commit_index_due_.reset();
+    if (batch.shrink || batch.rewrites_log || batch.renews_small_files) replacing_write_ = next_;
     began_.push_back(now);
     ++next_;
     return true;
@@ -90,6 +99,7 @@ class DiskWrites {
   std::deque<Instant> began_;
   // The batch that holds the hard state; zero if that was durable at the start.
   WriteId hard_state_write_;
+  WriteId replacing_write_;
   Instant finished_{};
   LastingDelay sync_time_;
   Duration hard_state_time_{};

@@ -290,6 +290,27 @@ TEST(StalledDisk, MakesLeaderHandOverAfterElectionTimeout) {
   EXPECT_EQ(leader.take<TimeoutNow>().size(), 1U);
 }
 
+TEST(StalledDisk, MayTakeManySyncsToReplaceFiles) {
+  Server leader(Start{});
+  make_established_leader(leader);
+  const auto write = [&] {
+    ASSERT_TRUE(leader.propose());
+    acknowledge(leader, 2);
+    acknowledge(leader, 3);
+  };
+  for (int i = 0; i < 2; ++i) {
+    write();
+    pass(leader, 200ms, {2, 3});
+    leader.complete_writes();
+  }
+  leader.step([](Raft& raft) { raft.request_shrink(); });
+  write();
+  pass(leader, 3900ms, {2, 3});
+  EXPECT_EQ(leader.count_events<TransferStarted>(), 0U);
+  pass(leader, 200ms, {2, 3});
+  EXPECT_EQ(leader.count_events<TransferStarted>(), 1U);
+}
+
 // The next leader would need the slow disk of server 3 or of this server.
 TEST(StalledDisk, CausesNoTransferWithoutFasterQuorumUntilItHangs) {
   Server leader(Start{});
