@@ -26,7 +26,8 @@ Result<void> remove_folder(const std::filesystem::path& folder) {
 }
 
 Result<void> move_old_files(const DataDirectory& directory, const std::filesystem::path& to) {
-  for (const char* name : {"raft.db", "raft.db-lock", "raft.wal", "hardstate", "snapshots"}) {
+  for (const char* name :
+       {"raft.db", "raft.db-lock", "raft.wal", "hardstate", "snapshots", "commit-unconfirmed"}) {
     const std::string from = directory.path_of(name);
     std::error_code error;
     const bool is_there = std::filesystem::exists(from, error);
