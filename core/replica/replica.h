@@ -90,12 +90,13 @@ class Replica {
   void take(const ClusterReplaced& input);
   void take(const DiskRoom& input) { state_.raft.set_short_of_disk(input.short_of_disk); }
   void take(MemoryRoom input);
+  void take(const SmallestMemory& input) { state_.smallest_memory = input; }
   void take(const WallClock& input) { state_.dates.set_clock(input.since_epoch, state_.now); }
   void take(const EntriesRead& input) { state_.raft.entries_read(input.read, input.entries); }
   void take(const Stopping& /*input*/) { state_.raft.store_commit_index(); }
   void take(const SnapshotAsked& /*input*/) { snapshots_.request(); }
-  void take(const PurgeAsked& /*input*/) {
-    if (serves()) state_.raft.purge(state_.applied_index);
+  void take(const PurgeAsked& input) {
+    if (serves()) state_.raft.purge(std::min(input.last, state_.applied_index));
   }
   void take(const TrimAsked& /*input*/) { history_compaction_.request_trim(); }
   void take(const ShrinkAsked& /*input*/) { state_.raft.request_shrink(); }

@@ -125,6 +125,12 @@ enum class MemoryRoom : std::uint8_t {
 inline constexpr std::uint64_t kTightMemoryPercent = 65;
 inline constexpr std::uint64_t kShortMemoryPercent = 70;
 
+// The stored size of data that the member with the least memory can hold. Values are not expanded
+// beyond it.
+struct SmallestMemory {
+  std::uint64_t holds_bytes = UINT64_MAX;
+};
+
 // The Unix time of this step. Send it at the start, and when the system's clock was set. It only
 // dates the log for backups (LogDates), and no decision depends on it.
 struct WallClock {
@@ -149,8 +155,10 @@ struct Stopping {};
 // An operator requests a snapshot of the current state. If a snapshot is being saved, the requested
 // one follows it.
 struct SnapshotAsked {};
-// An operator wants the applied entries and the older snapshots removed from the disk.
-struct PurgeAsked {};
+// An operator wants the applied entries up to this one, and older snapshots, removed from the disk.
+struct PurgeAsked {
+  raft::Index last{UINT64_MAX};
+};
 // A leader is to drop the changes of the revision that the last compaction has named. They stay for
 // watches, and with them the values that they have deleted.
 struct TrimAsked {};
@@ -188,7 +196,7 @@ using Input =
                  PeerDisconnected, RefusedAsOutdated, DiskRoom, MemoryRoom, EntriesRead, Stopping,
                  SnapshotAsked, PurgeAsked, TrimAsked, ShrinkAsked, SnapshotSaved, SnapshotWritten,
                  SnapshotReceived, ClusterReplaced, SnapshotRetry, raft::DiskDamage, PeerDamaged,
-                 WallClock, CompressionJobDone>;
+                 WallClock, CompressionJobDone, SmallestMemory>;
 
 // --- Output -----------------------------------------------------------------------------------
 

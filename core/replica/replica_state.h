@@ -135,6 +135,7 @@ struct ReplicaState {
   UnappliedWork unapplied{options.unapplied_work};
   LogDates dates;
   MemoryRoom memory_room = MemoryRoom::kAmple;
+  SmallestMemory smallest_memory{};
   // Whether the entry after that one is being applied in slices (SlicedCommands).
   bool applies_slices = false;
   kv::StoreDisposal unused_stores;

@@ -1,5 +1,6 @@
 #include "io/monitor/quota_advice.h"
 
+#include <algorithm>
 #include <cstdint>
 
 #include "io/monitor/format.h"
@@ -60,12 +61,12 @@ std::string quota_remedy(const Cluster& cluster, const Status& status) {
   return raise + "; leave a margin: if values compress less than now, the memory is full first";
 }
 
-std::optional<std::string> shortage_for_plain_values(const Cluster& cluster, const HeldData& own) {
-  if (own.stored_bytes >= own.plain_bytes) return std::nullopt;
-  const auto room_of = [](const HeldData& held) {
-    if (held.stored_bytes >= held.plain_bytes) return held.memory_holds_bytes;
-    return ((held.memory_holds_bytes >> 20) + 1) * held.stored_bytes / held.plain_bytes << 20;
-  };
+std::uint64_t HeldData::room() const {
+  if (stored_bytes >= plain_bytes) return memory_holds_bytes;
+  return ((memory_holds_bytes >> 20) + 1) * stored_bytes / plain_bytes << 20;
+}
+
+HeldData with_least_room(const Cluster& cluster, const HeldData& own) {
   HeldData least = own;
   for (const Member& member :
        cluster.members() != nullptr ? cluster.members()->members : std::vector<Member>()) {
@@ -75,12 +76,17 @@ std::optional<std::string> shortage_for_plain_values(const Cluster& cluster, con
     const HeldData other{member.id, *node->status->memory_holds_bytes,
                          node->status->store_bytes.value_or(0),
                          node->status->stored_bytes.value_or(0)};
-    if (room_of(other) < room_of(least)) least = other;
+    if (other.room() < least.room()) least = other;
   }
-  if (own.plain_bytes <= room_of(least)) return std::nullopt;
+  return least;
+}
+
+std::optional<std::string> shortage_for_plain_values(const Cluster& cluster, const HeldData& own) {
+  const HeldData least = with_least_room(cluster, own);
+  if (own.plain_bytes <= std::max(own.stored_bytes, least.room())) return std::nullopt;
   return "without compression, the data grows from " + amount(own.stored_bytes) + " to " +
          amount(own.plain_bytes) + ", but the memory of " + least.id + " holds " +
-         amount(room_of(least));
+         amount(least.room());
 }
 
 }  // namespace anchor::monitor

@@ -22,9 +22,14 @@ struct HeldData {
   std::uint64_t memory_holds_bytes = 0;
   std::uint64_t plain_bytes = 0;
   std::uint64_t stored_bytes = 0;
+
+  // Returns the stored size of data that the server can hold.
+  std::uint64_t room() const;
 };
+// Returns the member with the least room. Members that have never answered are left out.
+HeldData with_least_room(const Cluster& cluster, const HeldData& own);
 // Names the member with the least memory, with the figures, if that is too little for the data
-// without compression; else nullopt. Members that have never answered are left out.
+// without compression; else nullopt.
 std::optional<std::string> shortage_for_plain_values(const Cluster& cluster, const HeldData& own);
 
 }  // namespace anchor::monitor

@@ -18,8 +18,8 @@
 namespace anchor::server {
 
 // Asks all members for their reports each second, as `anchorctl top` does, but over the connections
-// between servers. The replica decides nothing by the result. The reports also spread the known
-// passwords and backups.
+// between servers. The replica learns only the smallest memory from it. The reports also spread the
+// known passwords and backups.
 class ClusterMonitor final : public io::PeerReporter {
  public:
   static constexpr Duration kTickInterval = 250ms;

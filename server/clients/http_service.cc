@@ -56,6 +56,7 @@ void HttpService::set_node(Node& node, io::PeerTransport& transport,
   backups_.emplace(loop_, directory, node.raft().state().cluster_id.value(), log_);
   member_.emplace(*this, node, transport);
   etcd_->set_node(node, member_->pump);
+  node.take(SmallestMemory{held_data(node).room()});
 }
 
 void HttpService::tick() {
@@ -69,6 +70,10 @@ void HttpService::tick() {
       accounts.add_watches(client, load.watches);
     }
     accounts.end_period(now - std::exchange(accounted_at_, now));
+    if (node_->store().compression().items() > 0) {
+      node_->take(SmallestMemory{
+          monitor::with_least_room(member_->monitor.cluster(), held_data(*node_)).room()});
+    }
   }
   member_->monitor.tick();
   backups_->save_if_due();
@@ -219,11 +224,9 @@ void HttpService::answer(ReplicaRequest&& request, io::HttpTicket ticket) {
     return http_.respond(ticket, render_error(clients_too_slow(), request.answer.error_style));
   }
   if (request.expands_values) {
-    const kv::Store& store = node_->store();
-    const auto shortage = monitor::shortage_for_plain_values(
-        member_->monitor.cluster(),
-        {id_, memory_holds_bytes(*node_), store.size_bytes(), store.stored_bytes()});
-    if (shortage && store.settings().compresses())
+    const auto shortage =
+        monitor::shortage_for_plain_values(member_->monitor.cluster(), held_data(*node_));
+    if (shortage && node_->settings().compresses())
       return http_.respond(ticket,
                            render_error(plain_values_do_not_fit(*shortage), ErrorStyle::kJson));
   }

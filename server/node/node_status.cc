@@ -214,6 +214,11 @@ std::uint64_t memory_holds_bytes(const Node& node) {
                   std::ranges::find(kv::kSettings, "quota_bytes", &kv::Setting::name)->most);
 }
 
+monitor::HeldData held_data(const Node& node) {
+  return {node.raft().state().self.id.name(), memory_holds_bytes(node), node.store().size_bytes(),
+          node.store().stored_bytes()};
+}
+
 ClusterMembers members_of(const Node& node) {
   const auto known = node.raft().leader();
   ClusterMembers members{.cluster_id = node.raft().state().cluster_id.value()};

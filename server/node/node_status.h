@@ -12,6 +12,7 @@
 
 #include "io/monitor/answers.h"
 #include "io/monitor/diagnosis.h"
+#include "io/monitor/quota_advice.h"
 
 namespace anchor::server {
 
@@ -187,6 +188,7 @@ struct HealthCheck {
 NodeStatus status_of(const Node& node);
 // Returns the quota that suits this server's memory if values compress as they do now.
 std::uint64_t memory_holds_bytes(const Node& node);
+monitor::HeldData held_data(const Node& node);
 ClusterMembers members_of(const Node& node);
 std::vector<HealthCheck> health_of(const Node& node);
 

@@ -443,8 +443,8 @@ ApiError plain_values_do_not_fit(const std::string& shortage) {
       .status = 409,
       .code = "limit_reached",
       .message = shortage +
-                 "; nothing was changed. Delete keys or give the servers more memory. To go on at "
-                 "the risk that writes are refused, use force=true ('anchorctl settings --force')"};
+                 "; nothing was changed. Delete keys or give the servers more memory. To expand "
+                 "only the values that fit, use force=true ('anchorctl settings --force')"};
 }
 ApiError nothing_committed() {
   return unavailable("not_ready",

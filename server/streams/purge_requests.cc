@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/storage/snapshot_directory.h"
+#include "io/storage/start_guards.h"
 #include "server/process/system.h"
 #include "server/streams/snapshot_requests.h"
 
@@ -32,9 +33,17 @@ bool may_have_values(const std::filesystem::path& path) {
        "snapshots", "reserve", "repairs", "backup-reports", "lost+found"});
   const std::string name = path.filename();
   if (std::ranges::count(kOwn, name) > 0) return false;
-  // etcd's folder may have only the mark that keeps etcd out.
-  std::error_code no_file;
-  return file_size(name == "member" ? path / "snap" / "db" : path, no_file) != 0;
+  std::error_code error;
+  if (name != "member") return file_size(path, error) != 0;
+  // etcd's folder may have only empty files, and the mark that keeps etcd out.
+  for (std::filesystem::recursive_directory_iterator at(path, error), end; !error && at != end;
+       at.increment(error)) {
+    std::error_code no_file;
+    if (!is_directory(at->symlink_status(no_file)) &&
+        at->path().filename() != io::kTakeoverMarkFile && at->file_size(no_file) != 0)
+      return true;
+  }
+  return static_cast<bool>(error);
 }
 
 // Returns nullopt while a snapshot before `purged` is still being removed.
@@ -81,10 +90,11 @@ void PurgeRequests::begin(Arrived request) {
             .history_from = store.history().compacted().next(),
             .dictionaries = store.compression().held().size(),
             .sessions = store.sessions().size()};
-  waiting_.push_back(
-      {node_.replica().applied_index(), std::move(rest), std::move(request.answered)});
+  // In this time, a backup agent fetches the last entries. Otherwise its log would have a gap.
+  constexpr Duration kUntilCut = 1s;
+  waiting_.push_back({node_.replica().applied_index(), boottime_now() + kUntilCut, std::move(rest),
+                      std::move(request.answered)});
   node_.snapshots().drop_received();
-  node_.take(PurgeAsked{});
 }
 
 void PurgeRequests::tick() {
@@ -95,6 +105,8 @@ void PurgeRequests::tick() {
     return refuse_all(not_purged("files of this server have vanished"));
   const raft::State& state = node_.raft().state();
   const raft::Index index = waiting_.front().index;
+  if (boottime_now() < waiting_.front().due) return;
+  if (state.snapshots.purged() < index) return node_.take(PurgeAsked{index});
   if (state.snapshot_index() < index) {
     if (const auto error = obstacle_to_save(node_.snapshots())) refuse_all(*error);
     return;

@@ -50,6 +50,7 @@ class PurgeRequests {
   };
   struct Waiting {
     raft::Index index;
+    Instant due;
     Rest rest;
     Answered answered;
   };

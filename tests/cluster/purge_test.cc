@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <fstream>
 #include <string>
 #include <vector>
 
@@ -82,6 +83,16 @@ TEST_F(Purge, NamesMemberThatIsDownAndCopiesThatItLeaves) {
   EXPECT_TRUE(whole.out.contains(directory + "/before-recovery-1")) << whole.out;
   EXPECT_EQ(fs::remove_all(directory + "/before-recovery-1"), 2U);
   EXPECT_EQ(files_with_secret(down), "");
+}
+
+TEST_F(Purge, NamesEtcdsFolderOnlyWhileItHasData) {
+  leak();
+  const std::string folder = cluster_[0].data_directory() + "/member";
+  fs::create_directories(folder + "/wal");
+  std::ofstream(folder + "/wal/0.wal") << kSecret;
+  EXPECT_TRUE(purge().out.contains(folder));
+  fs::resize_file(folder + "/wal/0.wal", 0);
+  EXPECT_FALSE(purge().out.contains(folder));
 }
 
 TEST(Shrinking, DefragmentReturnsSpaceOfDeletedValues) {

@@ -28,7 +28,8 @@ bool has_values_of_retired(const kv::Compression& compression) {
 bool all_have_memory(const ReplicaState& replica) {
   const auto* leader = std::get_if<raft::Leader>(&replica.raft.role());
   if (leader == nullptr || replica.memory_room != MemoryRoom::kAmple ||
-      replica.raft.quorum_short_of_memory())
+      replica.raft.quorum_short_of_memory() ||
+      replica.store.stored_bytes() > replica.smallest_memory.holds_bytes)
     return false;
   return std::ranges::none_of(leader->followers, [&](const auto& each) {
     return each.second.short_of_memory && each.second.answers(replica.now);

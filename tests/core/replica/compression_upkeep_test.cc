@@ -217,6 +217,17 @@ TEST_F(CompressingReplicas, OneFollowerThatIsShortOfMemoryStopsExpansion) {
   EXPECT_EQ(compression().items(), 0U);
 }
 
+TEST_F(CompressingReplicas, ExpansionStopsAtWhatSmallestMemoryHolds) {
+  compress_ten_values();
+  leader().step({SmallestMemory{leader().store().stored_bytes() + 1}});
+  apply(kv::ChangeSettings{{{"compression", 0}}});
+  run_for(2s);
+  EXPECT_EQ(compression().items(), 6U);
+  leader().step({SmallestMemory{leader().store().size_bytes()}});
+  run_for(2s);
+  EXPECT_EQ(compression().items(), 0U);
+}
+
 TEST_F(CompressingReplicas, ValuesShrinkUnderShortageAlthoughOthersMustWait) {
   compress_ten_values();
   apply(kv::json_put("plain"));
