@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/storage/hard_state_file.h"
 #include "io/storage/data_directory.h"
 #include "io/storage/disk_snapshot_files.h"
 #include "io/storage/log_database.h"
