@@ -151,24 +151,25 @@ void move_to(State& state, Leader& leader, const Progress& rival, Advantage adva
   }
 }
 
-// Returns the best voter that is fit, reaches as many voters as this leader, and was not tried
-// lately; null if there is none.
+// Returns the best voter that is fit and clearly better, reaches as many voters as this leader, and
+// was not tried lately; null if there is none.
 const Progress* best_rival(const State& state, const Leader& leader) {
   const std::uint32_t unreached = own_fitness(state).unreached;
   return best_of(state, leader, [&](const Progress& each) {
     const auto tried = state.tried_successors.find(each.peer.id);
     if (tried != state.tried_successors.end() && state.now < tried->second.until) return false;
     const Fitness* fitness = fitness_of(state, each);
-    return fitness != nullptr && is_fit(state, each, *fitness) && fitness->unreached <= unreached;
+    return fitness != nullptr && is_fit(state, each, *fitness) && fitness->unreached <= unreached &&
+           advantage_of(state, leader, *fitness).has_value();
   });
 }
 
 // Writes wait during a move. So moves that fail, or whose target then crashes, become rare.
 void note_tried(State& state, const ServerId& id) {
-  constexpr Duration kForgotten = std::chrono::hours(1);
+  constexpr Rest kPauses{.first = 30s, .memory = std::chrono::hours(1)};
   std::erase_if(state.tried_successors,
-                [&](const auto& each) { return each.second.until + kForgotten < state.now; });
-  state.tried_successors.try_emplace(id, Rest{.next = 30s}).first->second.begin(state.now);
+                [&](const auto& each) { return !state.configuration().is_voter(each.first); });
+  state.tried_successors.try_emplace(id, kPauses).first->second.begin(state.now);
 }
 
 }  // namespace
@@ -252,7 +253,8 @@ void advance_trial(State& state, Leader& leader) {
 
 void note_deposed(State& state) {
   const std::optional<Instant> before = std::exchange(state.deposed, state.now);
-  if (state.options.leader_priority > 0 && before && state.now - *before < state.rest.next)
+  if (state.options.leader_priority > 0 && before &&
+      state.now - *before < state.rest.next(state.now))
     state.rest.begin(state.now);
 }
 

@@ -204,7 +204,7 @@ void Raft::on_follower_message(const Message& message, Leader& leader) {
     const ServerStart* process = state_.member_records.connected(message.from);
     progress.being_repaired = process != nullptr && process->log_end_unknown;
   }
-  progress.last_heard = state_.now;
+  progress.heard(state_.now);
   if (const auto* reply = std::get_if<HeartbeatReply>(&message.body))
     return hear_round(state_, leader, progress, reply->round, reply->promise, reply->sent);
   progress.data_heard = state_.now;

@@ -42,7 +42,8 @@ bool seems_lost(const State& state, const Leader& leader, const Progress& progre
   const auto* sending = std::get_if<SendSnapshot>(&progress.state);
   const bool ample = room_of_log(state) == LogRoom::kAmple;
   const bool has_begun = sending != nullptr && sending->acknowledged_bytes > 0;
-  if (has_begun && ample && !state.shortage.of_disk() && !progress.answers(state.now))
+  const bool outlasts_pause = has_begun && ample && !state.shortage.of_disk();
+  if (outlasts_pause && !progress.answers(state.now))
     return !progress.heard_within(std::max(kLongPause, 10 * progress.timeout), state.now);
   if (!progress.heard_within((ample ? 10 : 1) * progress.timeout, state.now)) return true;
   if (!progress.kept_log->sent_snapshot) return false;
@@ -56,7 +57,11 @@ bool seems_lost(const State& state, const Leader& leader, const Progress& progre
     constexpr std::uint64_t kSlowReadBytesPerMillisecond = 32 << 10;
     patience += std::chrono::milliseconds(sending->file.size_bytes / kSlowReadBytesPerMillisecond);
   }
-  return state.now - progress.progressed >= patience;
+  // The first answer after a pause acknowledges no chunk yet.
+  const Instant since = outlasts_pause ? std::clamp(sending->returned, progress.progressed,
+                                                    progress.progressed + kLongPause)
+                                       : progress.progressed;
+  return state.now - since >= patience;
 }
 
 Instant question_due(const State& state, const Progress& progress, const SendSnapshot& sending) {

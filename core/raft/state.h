@@ -37,17 +37,25 @@ struct Promise {
   Instant until{};
 };
 
-// A time in which a server is not chosen as the leader. Each is twice as long as the last
-// (placement.h).
+// A time in which a server is not chosen as the leader. Each is twice as long as the last, unless
+// that ended long ago (placement.h).
 struct Rest {
+  // Returns the length of a rest that begins now.
+  Duration next(Instant now) const {
+    constexpr Duration kLongest = std::chrono::days(30);
+    return now - until > memory ? first : std::clamp(2 * last, first, kLongest);
+  }
   // Has no effect during a rest.
   void begin(Instant now) {
-    constexpr Duration kLongest = std::chrono::days(30);
-    if (now >= until) *this = {.until = now + next, .next = std::min(2 * next, kLongest)};
+    if (now < until) return;
+    last = next(now);
+    until = now + last;
   }
 
+  Duration first = std::chrono::minutes(10);
+  Duration memory = std::chrono::days(1);
   Instant until{};
-  Duration next = std::chrono::minutes(10);
+  Duration last{};
 };
 
 // The state of a server in every role (dissertation figure 3.1), and the current step's output.

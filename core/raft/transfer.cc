@@ -11,8 +11,10 @@ namespace {
 
 void begin_rest(State& state, Transfer::Cause cause) {
   Rest& rest = state.rest;
-  if (cause == Transfer::Cause::kSentAway)
+  if (cause == Transfer::Cause::kSentAway) {
+    if (state.now - rest.until > rest.memory) rest.last = {};
     rest.until = std::max(rest.until, state.now + kOperatorsChoiceLasts);
+  }
   if (cause == Transfer::Cause::kUnfit) rest.begin(state.now);
 }
 

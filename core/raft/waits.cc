@@ -45,9 +45,17 @@ Instant election_given_up(const State& state, Duration patience) {
 
 Duration wait_for_votes(const State& state) {
   const Duration own_sync = state.writes.sync_time().peak(state.now);
+  Duration slowest = own_sync;
+  for (const Member& member : state.configuration().members) {
+    const Fitness* fitness = state.measurements.fitness(member.id, state.now);
+    if (fitness != nullptr && state.configuration().is_voter(member.id))
+      slowest = std::max(slowest, fitness->sync_time);
+  }
+  // A voter with a fast disk may be down: one that is silent, or any after a failed election.
   const Duration sync = quorum_delay(state, [&](const ServerId& id) {
+    if (id == state.self.id) return own_sync;
     const Fitness* fitness = state.measurements.fitness(id, state.now);
-    return fitness == nullptr ? own_sync : fitness->sync_time;
+    return fitness == nullptr || state.terms_without_leader > 1 ? slowest : fitness->sync_time;
   });
   const Duration vote =
       std::max(state.writes.hard_state_time(state.now), DiskWrites::kSyncsOfVote * sync);
@@ -67,6 +75,15 @@ Duration commit_time(const State& state, const Leader& leader) {
     return (progress == nullptr ? state.writes.sync_time() : progress->acknowledging)
         .peak(state.now);
   });
+}
+
+Duration wait_for_slowest(const State& state, const Leader& leader) {
+  Duration slowest{};
+  for (const auto& [id, progress] : leader.followers) {
+    if (progress.answers(state.now) && state.configuration().is_voter(id))
+      slowest = std::max({slowest, progress.timeout, progress.acknowledging.peak(state.now)});
+  }
+  return std::clamp<Duration>(4 * (slowest - state.options.election_timeout), {}, kLongestDiskWait);
 }
 
 // A message counts only when all of it has arrived.

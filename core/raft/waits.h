@@ -44,6 +44,9 @@ Duration wait_for_change(const State& state);
 
 // Returns how long a quorum has recently needed to store this leader's entries.
 Duration commit_time(const State& state, const Leader& leader);
+// Returns what slow links and disks may add until every voter that answers has applied an entry;
+// zero if all are fast.
+Duration wait_for_slowest(const State& state, const Leader& leader);
 // Returns how long to allow for the data that is on its way to the follower, before more of it must
 // have arrived.
 Duration wait_for_data(const State& state, const Progress& progress);

@@ -8,7 +8,7 @@
 namespace anchor::server {
 namespace {
 
-// Longer than a member takes to learn the outcome, or to give up.
+// A member with slow disks may take longer. It goes on, and knows the next request by its token.
 constexpr Duration kJoiningTimeout = 6s;
 // How often to check for addresses while there are none.
 constexpr Duration kAddressPoll = 200ms;

@@ -1,5 +1,6 @@
 #include "sim/actors/steady_run.h"
 
+#include <array>
 #include <cstdint>
 #include <string>
 
@@ -63,7 +64,7 @@ class SteadyRun {
     const Server leader{Server::kLeader};
     switch (draw(6)) {
       case 0:
-        driver_.perform(SetSyncs{Servers::all(), up_to(SteadyLimits::kSync)});
+        slow_down_disks();
         wait(10s);
         [[fallthrough]];
       case 1:
@@ -81,6 +82,14 @@ class SteadyRun {
     }
   }
 
+  // A single slow disk matters only after the leader has failed.
+  void slow_down_disks() {
+    const Duration sync = up_to(SteadyLimits::kSync);
+    const auto follower = driver_.world().number_of({Server::kFollower});
+    const bool is_single = draw(3) == 0 && follower;
+    driver_.perform(SetSyncs{is_single ? Servers::of(*follower) : Servers::all(), sync});
+  }
+
   // A follower is down for longer than the leader keeps its log, and pauses while it catches up.
   void send_snapshot() {
     const auto number = driver_.world().number_of({Server::kFollower});
@@ -92,7 +101,7 @@ class SteadyRun {
     driver_.perform(Restart{follower});
     for (std::uint64_t pauses = draw(3); pauses > 0; --pauses) {
       wait(up_to(3s));
-      const Duration length = up_to(draw(2) == 0 ? 600ms : 5000ms);
+      const Duration length = up_to(std::array{600ms, 5000ms, 30'000ms}.at(draw(3)));
       driver_.perform(Pause{follower, length});
       wait(length);
     }

@@ -32,6 +32,12 @@ std::uint64_t Progress::bytes_in_flight() const {
   return probe != nullptr ? probe->bytes : std::get<Replicate>(state).bytes_in_flight;
 }
 
+void Progress::heard(Instant now) {
+  if (auto* sending = std::get_if<SendSnapshot>(&state); sending != nullptr && !answers(now))
+    sending->returned = now;
+  last_heard = now;
+}
+
 void Progress::probe_from(Index from) {
   state = Probe{};
   next = std::max(from, match.next());

@@ -58,6 +58,8 @@ struct SendSnapshot {
   int refused = 0;
   // When the transfer began, or the follower was last asked how much it has.
   Instant asked{};
+  // When the follower has last answered after a silence.
+  Instant returned{};
   // What a missing part causes. A gap is reported for each part that follows it, so the leader goes
   // back only once, until there is progress or it asks again.
   enum class Gap : std::uint8_t { kUnexpected, kSuspected, kFilled };
@@ -165,6 +167,8 @@ struct Progress {
   bool answers(Instant now) const { return heard_within(timeout, now); }
   // Returns the size of the entries or snapshot parts that were sent and not acknowledged.
   std::uint64_t bytes_in_flight() const;
+  // Call for each message from the follower.
+  void heard(Instant now);
   void probe_from(Index from);
   // Call when the connection was lost: messages in flight may not have arrived.
   void connection_lost();

@@ -39,8 +39,11 @@ class DiskWrites {
       hard_state_time_ = now - began_[hard_state_write_ - durable_ - 1];
       hard_state_stored_ = now;
     }
+    const bool replaced_files = durable_ < replacing_write_ && replacing_write_ <= id;
     finished_ = now;
     for (; durable_ < id; ++durable_) began_.pop_front();
+    // The time that later batches have waited behind that one does not show a stalled disk.
+    if (replaced_files) std::ranges::fill(began_, now);
   }
   // About how long a sync takes.
   const LastingDelay& sync_time() const { return sync_time_; }
@@ -95,7 +98,8 @@ class DiskWrites {
 
   WriteId next_{1};
   WriteId durable_;
-  // For each batch after `durable_`: when it was handed to the disk.
+  // For each batch after `durable_`: when it was handed to the disk, or later when the disk
+  // finished replacing files.
   std::deque<Instant> began_;
   // The batch that holds the hard state; zero if that was durable at the start.
   WriteId hard_state_write_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/raft/types/configuration.h"
+#include "core/raft/waits.h"
 
 namespace anchor {
 namespace {
@@ -37,7 +38,8 @@ std::optional<Instant> DigestAgreement::due() const {
 
 // Returns when the next checkpoint is due: not before the last one has had time to get a verdict.
 Instant DigestAgreement::check_due() const {
-  const Instant judged = leading_->open ? leading_->published + patience_ : Instant();
+  const Instant judged =
+      leading_->open ? leading_->published + patience_ + leading_->slowness : Instant();
   return std::max(leading_->next_check, judged);
 }
 
@@ -82,7 +84,7 @@ std::optional<kv::JudgeDigest> DigestAgreement::take_verdict(
     leading_->patience_ends.reset();
     return std::nullopt;
   }
-  if (!leading_->patience_ends) leading_->patience_ends = now + patience_;
+  if (!leading_->patience_ends) leading_->patience_ends = now + patience_ + leading_->slowness;
   if (possible && now < *leading_->patience_ends) return std::nullopt;
   return judged(std::nullopt);
 }
@@ -118,6 +120,8 @@ void DigestAgreement::receive(const ReplicaState& replica, const raft::Message& 
 void DigestAgreement::propose(ReplicaState& replica) {
   const raft::Raft& raft = replica.raft;
   if (!raft.is_leader() || raft.transferring() || raft.state().needs_snapshot()) return;
+  if (leading_ && leading_->open)
+    leading_->slowness = raft::wait_for_slowest(raft.state(), std::get<raft::Leader>(raft.role()));
   const bool alone = raft.configuration().members.size() == 1 && replica.serves();
   if (take_check_due(replica.now) && !alone) {
     const raft::Index index = raft.log().last().index.next();

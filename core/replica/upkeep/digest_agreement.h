@@ -21,7 +21,8 @@ namespace anchor {
 class DigestAgreement {
  public:
   // `interval` is the time between two checkpoints. If voters report different digests, the leader
-  // waits up to `patience` for more reports before it declares that there is no majority.
+  // waits up to `patience` for more reports before it declares that there is no majority. It waits
+  // longer if a voter's link or disk is slow.
   DigestAgreement(Duration interval, Duration patience)
       : interval_(interval), patience_(patience) {}
 
@@ -69,6 +70,8 @@ class DigestAgreement {
     std::map<raft::ServerId, std::uint64_t> reports{};
     // Set only while the reports of voters differ.
     std::optional<Instant> patience_ends{};
+    // What the slowest voter adds to the patience.
+    Duration slowness{};
   };
 
   Instant check_due() const;

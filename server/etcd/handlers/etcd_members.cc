@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "core/raft/waits.h"
 #include "io/net/url.h"
 #include "server/etcd/handlers/etcd_handlers.h"
 #include "server/process/system.h"
@@ -117,13 +118,14 @@ void administer(Calls& calls, const Call& call, const raft::AdminRequest& reques
 void change_members(Calls& calls, const Call& call,
                     std::function<Chosen(const raft::Configuration&)> choose) {
   static constexpr Duration kPatience = 1s;
-  calls.backend().catch_up(call.caller.sender,
-                           [&calls, call, choose = std::move(choose)](bool caught_up) {
-                             if (!caught_up) return calls.fail(call, no_leader());
-                             const Chosen request = choose(calls.node().raft().configuration());
-                             if (!request) return calls.fail(call, request.error());
-                             administer(calls, call, *request, server::boottime_now() + kPatience);
-                           });
+  calls.backend().catch_up(
+      call.caller.sender, [&calls, call, choose = std::move(choose)](bool caught_up) {
+        if (!caught_up) return calls.fail(call, no_leader());
+        const Chosen request = choose(calls.node().raft().configuration());
+        if (!request) return calls.fail(call, request.error());
+        const Duration patience = kPatience + raft::wait_for_change(calls.node().raft().state());
+        administer(calls, call, *request, server::boottime_now() + patience);
+      });
 }
 
 const raft::Member* member_with(const raft::Configuration& configuration, std::uint64_t id) {

@@ -74,7 +74,22 @@ TEST(Placement, StarvedLeaderYieldsToLowerPriorityAndRests) {
   Server leader = make_pinging_leader({.ping_interval = 1s, .leader_priority = 5});
   ASSERT_TRUE(successor_within(leader, 60s, {.step = 100ms}));
   EXPECT_EQ(leader.raft().state().rest.until, leader.now() + std::chrono::minutes(10));
-  EXPECT_EQ(leader.raft().state().rest.next, std::chrono::minutes(20));
+  EXPECT_EQ(leader.raft().state().rest.next(leader.now()), std::chrono::minutes(20));
+}
+
+TEST(Placement, RestsDoubleUnlessTheLastOneEndedOverADayAgo) {
+  Rest rest;
+  rest.begin(Instant());
+  rest.begin(rest.until + std::chrono::hours(24));
+  EXPECT_EQ(rest.last, std::chrono::minutes(20));
+  rest.begin(rest.until + std::chrono::hours(25));
+  EXPECT_EQ(rest.last, std::chrono::minutes(10));
+}
+
+TEST(Placement, StarvedLeaderPassesOverPriorityThatIsNotClearlyBetter) {
+  Server leader = make_pinging_leader({.ping_interval = 1s, .leader_priority = 9});
+  EXPECT_EQ(successor_within(leader, 60s, {.second = {.priority = 5, .lag = 14ms}, .step = 45ms}),
+            3);
 }
 
 TEST(Placement, SlightlyLateLeaderYieldsToPriorityWithoutRest) {

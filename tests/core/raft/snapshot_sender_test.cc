@@ -143,6 +143,28 @@ TEST(SnapshotSender, KeepsBegunTransferThroughLongPause) {
   EXPECT_EQ(base(leader), 6U);
 }
 
+TEST(SnapshotSender, GivesFollowerTimeForAChunkAfterLongPause) {
+  Server leader = make_sender();
+  accept(leader, 100);
+  save(leader, snapshot_at(6, 1));
+  pass(leader, 30s, {2});
+  pass(leader, 2s, {2, 3});
+  EXPECT_EQ(base(leader), 4U);
+  pass(leader, 5s, {2, 3});
+  EXPECT_EQ(base(leader), 6U);
+}
+
+TEST(SnapshotSender, GivesUpOnFollowerThatOnlyPausesAgain) {
+  Server leader = make_sender();
+  accept(leader, 100);
+  save(leader, snapshot_at(6, 1));
+  for (int pause = 0; pause < 7; ++pause) {
+    pass(leader, 10s, {2});
+    pass(leader, 100ms, {2, 3});
+  }
+  EXPECT_EQ(base(leader), 6U);
+}
+
 TEST(SnapshotSender, RestartsTransferWhenReceivedDataIsDamaged) {
   Server leader = make_sender();
   accept(leader, 100);

@@ -290,7 +290,9 @@ TEST(StalledDisk, MakesLeaderHandOverAfterElectionTimeout) {
   EXPECT_EQ(leader.take<TimeoutNow>().size(), 1U);
 }
 
-TEST(StalledDisk, MayTakeManySyncsToReplaceFiles) {
+// Returns a leader whose syncs take 200 ms. It has begun to replace files, and a write waits behind
+// that.
+Server make_shrinking_leader() {
   Server leader(Start{});
   make_established_leader(leader);
   const auto write = [&] {
@@ -305,10 +307,23 @@ TEST(StalledDisk, MayTakeManySyncsToReplaceFiles) {
   }
   leader.step([](Raft& raft) { raft.request_shrink(); });
   write();
+  return leader;
+}
+
+TEST(StalledDisk, MayTakeManySyncsToReplaceFiles) {
+  Server leader = make_shrinking_leader();
   pass(leader, 3900ms, {2, 3});
   EXPECT_EQ(leader.count_events<TransferStarted>(), 0U);
   pass(leader, 200ms, {2, 3});
   EXPECT_EQ(leader.count_events<TransferStarted>(), 1U);
+}
+
+TEST(StalledDisk, IsNotShownByWriteThatWaitedForReplacedFiles) {
+  Server leader = make_shrinking_leader();
+  pass(leader, 2s, {2, 3});
+  leader.complete_write();
+  pass(leader, 200ms, {2, 3});
+  EXPECT_EQ(leader.count_events<TransferStarted>(), 0U);
 }
 
 // The next leader would need the slow disk of server 3 or of this server.

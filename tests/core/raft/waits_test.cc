@@ -97,6 +97,41 @@ TEST(Waits, CandidateAllowsOtherDisksAsMuchTimeAsItsOwn) {
   EXPECT_TRUE(server.leads());
 }
 
+// Server 2 has a fast disk, but is down.
+TEST(Waits, CandidateWaitsForSlowVoterAfterFailedElection) {
+  Server server(Start{});
+  for (const bool has_failed : {false, true}) {
+    make_candidate(server);
+    server.hear(2, server.term(), Pong{server.now()});
+    server.hear(3, server.term(), Pong{server.now(), {.sync_time = 2s}});
+    EXPECT_EQ(wait_for_votes(server.raft().state()), has_failed ? 16s : 0s);
+  }
+}
+
+TEST(Waits, SilentVoterDoesNotCountAsFastDisk) {
+  Server server(Start{});
+  server.hear(3, server.term(), Pong{server.now(), {.sync_time = 2s}});
+  EXPECT_EQ(wait_for_votes(server.raft().state()), 16s);
+}
+
+TEST(Waits, SlowestVoterCountsOnlyWhileItAnswers) {
+  Server leader(Start{});
+  make_established_leader(leader);
+  const auto wait = [&] {
+    return wait_for_slowest(leader.raft().state(), std::get<Leader>(leader.raft().role()));
+  };
+  EXPECT_EQ(wait(), 0s);
+  for (int i = 0; i < 2; ++i) {
+    ASSERT_TRUE(leader.propose());
+    acknowledge_all(leader, {2});
+    pass(leader, kTimeout + 2s, {2, 3});
+    acknowledge(leader, 3);
+  }
+  EXPECT_EQ(wait(), 8s);
+  pass(leader, 1s, {2});
+  EXPECT_EQ(wait(), 0s);
+}
+
 TEST(Waits, DoubleAfterEachFailedElectionUpToEightTimeouts) {
   Server server(Start{});
   for (const int timeouts : {1, 2, 4, 8, 8}) {
