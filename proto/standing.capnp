@@ -25,6 +25,15 @@ struct EtcdHoldings {
   isRestored @7 :Bool;
   restoredDigest @8 :UInt64;
   logEnd @9 :EtcdLogEnd;
+  plainBytes @10 :UInt64;
+  storedBytes @11 :UInt64;
+}
+
+struct TakeoverRoom {
+  memoryBytes @0 :UInt64;
+  freeDiskBytes @1 :UInt64;
+  reserveBytes @2 :UInt64;
+  quotaBytes @3 :UInt64;
 }
 
 struct EtcdLogEnd {
@@ -53,6 +62,7 @@ struct Standing {
       httpAddress @5 :Text;
       holdings @6 :EtcdHoldings;
       plan @7 :TakeoverPlan;  # may be absent
+      room @11 :TakeoverRoom;  # may be absent
     }
     member :group {
       clusterId @8 :UInt64;

@@ -30,6 +30,8 @@ void write_holdings(proto::EtcdHoldings::Builder to, const EtcdHoldings& holding
   to.setLastMemberChange(holdings.last_member_change);
   to.setIsRestored(holdings.restored_digest.has_value());
   to.setRestoredDigest(holdings.restored_digest.value_or(0));
+  to.setPlainBytes(holdings.size.plain_bytes);
+  to.setStoredBytes(holdings.size.stored_bytes);
   if (!holdings.log_end) return;
   const std::vector<std::uint64_t>& revocations = holdings.log_end->revocations;
   auto end = to.initLogEnd();
@@ -37,6 +39,13 @@ void write_holdings(proto::EtcdHoldings::Builder to, const EtcdHoldings& holding
   end.setLastIndex(holdings.log_end->last_index);
   end.setLastOtherWrite(holdings.log_end->last_other_write);
   end.setRevocations(kj::arrayPtr(revocations.data(), revocations.size()));
+}
+
+void write_room(proto::TakeoverRoom::Builder to, const DataRoom& room) {
+  to.setMemoryBytes(room.memory_bytes);
+  to.setFreeDiskBytes(room.free_disk_bytes);
+  to.setReserveBytes(room.reserve_bytes);
+  to.setQuotaBytes(room.quota_bytes);
 }
 
 void write_plan(proto::TakeoverPlan::Builder to, const TakeoverPlan& plan) {
@@ -58,6 +67,7 @@ struct StandingWriter {
     group.setHttpAddress(wire::as_capnp(standing.self.http_address));
     write_holdings(group.initHoldings(), standing.holdings);
     if (standing.plan) write_plan(group.initPlan(), *standing.plan);
+    if (standing.room) write_room(group.initRoom(), *standing.room);
   }
   void operator()(const MemberStanding& standing) {
     auto group = to.initMember();
@@ -79,7 +89,8 @@ EtcdHoldings read_holdings(proto::EtcdHoldings::Reader from) {
                         .consistent_index = from.getConsistentIndex(),
                         .applied_index = from.getAppliedIndex(),
                         .last_write = from.getLastWrite(),
-                        .last_member_change = from.getLastMemberChange()};
+                        .last_member_change = from.getLastMemberChange(),
+                        .size = {from.getPlainBytes(), from.getStoredBytes()}};
   if (from.getIsRestored()) holdings.restored_digest = from.getRestoredDigest();
   if (from.hasLogEnd()) {
     const auto end = from.getLogEnd();
@@ -117,6 +128,13 @@ Result<std::optional<TakeoverPlan>> read_plan_of(Holder holder) {
   return plan;
 }
 
+std::optional<DataRoom> read_room_of(proto::Standing::Etcd::Reader holder) {
+  if (!holder.hasRoom()) return std::nullopt;
+  const proto::TakeoverRoom::Reader from = holder.getRoom();
+  return DataRoom{from.getMemoryBytes(), from.getFreeDiskBytes(), from.getReserveBytes(),
+                  from.getQuotaBytes()};
+}
+
 Result<Standing> read_etcd_standing(proto::Standing::Etcd::Reader from) {
   auto id = read_server_id(from.getId());
   if (!id) return std::unexpected(id.error());
@@ -126,7 +144,8 @@ Result<Standing> read_etcd_standing(proto::Standing::Etcd::Reader from) {
                                .address = std::string(wire::as_text(from.getAddress())),
                                .http_address = std::string(wire::as_text(from.getHttpAddress()))},
                       .holdings = read_holdings(from.getHoldings()),
-                      .plan = *std::move(plan)};
+                      .plan = *std::move(plan),
+                      .room = read_room_of(from)};
 }
 
 Result<Standing> read_member_standing(proto::Standing::Member::Reader from) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/discovery/founding.h"
+#include "core/discovery/takeover_room.h"
 #include "core/raft/types/configuration.h"
 
 // What a server tells any other about itself. A server asks for that before it makes a cluster from
@@ -49,7 +50,9 @@ struct EtcdHoldings {
   std::uint64_t last_member_change = 0;
   // The digest of the data, if a restore has written the directory and no etcd has changed it.
   std::optional<std::uint64_t> restored_digest{};
-  std::optional<EtcdLogEnd> log_end{};  // version 0.4.0 does not report it
+  // Version 0.4.0 does not report these two.
+  std::optional<EtcdLogEnd> log_end{};
+  DataSize size{};
 
   friend bool operator==(const EtcdHoldings&, const EtcdHoldings&) = default;
 };
@@ -75,6 +78,8 @@ struct EtcdStanding {
   EtcdHoldings holdings{};
   // The source's open plan, or the plan for which another server has marked its directory.
   std::optional<TakeoverPlan> plan{};
+  // Set if the newest database, which may be larger than this server's, must fit it.
+  std::optional<DataRoom> room{};
 
   friend bool operator==(const EtcdStanding&, const EtcdStanding&) = default;
 };

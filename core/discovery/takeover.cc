@@ -93,6 +93,17 @@ std::optional<Takeover::Refuse> refusal_of_logs(const std::vector<EtcdStanding>&
   return std::nullopt;
 }
 
+// A voter that was down or far behind has checked only its own, older database.
+std::optional<Takeover::Refuse> refusal_of_size(const std::vector<EtcdStanding>& voters,
+                                                const EtcdStanding& source) {
+  for (const EtcdStanding& voter : voters) {
+    const std::string shortage = shortage_of(source.holdings.size, voter.room.value_or(DataRoom()),
+                                             DataNeed::kToTakeWrites, voter.self.id.name());
+    if (!shortage.empty()) return {{shortage + kGiveMoreRoom}};
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 Takeover::Takeover(Options options, std::optional<TakeoverPlan> marked)
@@ -221,6 +232,7 @@ void Takeover::decide(Output& output) {
       voters, {}, [](const EtcdStanding& voter) { return age_rank(voter.holdings); });
   complete = complete && source != voters.end();
   if (!refusal && complete) refusal = refusal_of_logs(voters, *source);
+  if (!refusal && complete) refusal = refusal_of_size(voters, *source);
   if (!refusal && complete && source->holdings.member == options_.holdings.member)
     return lead(voters, output);
   plan_.reset();

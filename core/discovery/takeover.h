@@ -32,6 +32,7 @@ class Takeover {
     std::optional<raft::ClusterId> predecessor{};
     bool has_access_control = false;
     std::uint64_t seed = 0;
+    std::optional<DataRoom> room{};  // as in EtcdStanding
     Duration interval = 250ms;
   };
 
@@ -68,7 +69,7 @@ class Takeover {
   Instant deadline() const { return due_; }
   Output replied(const std::string& address, const Result<Standing>& reply);
 
-  EtcdStanding standing() const { return {options_.self, options_.holdings, plan_}; }
+  EtcdStanding standing() const { return {options_.self, options_.holdings, plan_, options_.room}; }
   // Returns what this server waits for, and what the operator can do.
   std::string progress() const;
   bool lacks_answers() const;

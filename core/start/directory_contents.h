@@ -70,20 +70,12 @@ struct EtcdFolder {
   // Returns whether the folder has other data than that for which it was marked.
   bool is_foreign() const;
 };
-// What the data needs of a resource, and what this server has.
-struct Fit {
-  std::uint64_t needed_bytes = 0;  // to take writes
-  std::uint64_t present_bytes = 0;
-  std::uint64_t least_bytes = 0;  // to start, and to take deletes
-};
 struct EtcdData {
   EtcdHoldings holdings;
   // As in Takeover::Options.
   std::optional<raft::ClusterId> predecessor{};
   bool has_access_control = false;
-  Fit memory{};
-  Fit free_disk{};
-  Fit quota{};
+  DataRoom room{};
 };
 
 struct Contents {
@@ -94,6 +86,7 @@ struct Contents {
   bool has_replacement = false;
   bool has_database = false;
   bool has_hard_state = false;
+  bool has_snapshots = false;
   std::optional<raft::ServerId> id_in_hard_state{};
   // The member's last start had --force-new-cluster.
   bool was_forced = false;

@@ -118,10 +118,17 @@ Plan plan_without_data(const Contents& contents, const Options& options) {
                                 ", but --initial-cluster or --peer-addresses has " +
                                 listed->second + " for it: make them the same");
   }
-  return {{},
-          Create{founding_options(options)},
-          options.self.id,
-          hosts_of_new_cluster(options.feature_level)};
+  Create create{founding_options(options)};
+  // A new cluster deletes them, and no other server has their data.
+  if (contents.has_snapshots && create.options.expect == 1) {
+    return refuse(kStorage,
+                  options.dir +
+                      " has snapshots, but raft.db is missing. Nothing was changed. If other "
+                      "members run, or to start without the data, empty the directory. Otherwise "
+                      "put the files back, or give the newest file in " +
+                      options.dir + "/snapshots to 'anchorctl snapshot restore'");
+  }
+  return {{}, std::move(create), options.self.id, hosts_of_new_cluster(options.feature_level)};
 }
 
 // --- A member's files ---------------------------------------------------------------------------
@@ -176,12 +183,17 @@ Plan plan_member(const Contents& contents, const Options& options) {
 
 // Returns nullopt if the flag is absent or has no effect.
 std::optional<Plan> plan_force(const Contents& contents, const Options& options) {
-  if (!options.force_new_cluster || contents.was_forced || !contents.has_database)
-    return std::nullopt;
+  if (!options.force_new_cluster || contents.was_forced) return std::nullopt;
   const auto unusable = [&](const std::string& cause) {
     return refuse(kStorage, "--force-new-cluster: " + options.dir + ": " + cause +
                                 ". Nothing was changed. Use another member, or restore a backup");
   };
+  if (!contents.has_database) {
+    // A repair that is refused by itself has its own advice.
+    const auto* damaged = std::get_if<DamagedMember>(&contents.member);
+    if (damaged == nullptr || damaged->outcome) return std::nullopt;
+    return unusable("raft.db is missing; without the flag, a leader would repair that");
+  }
   if (const auto* error = std::get_if<Error>(&contents.salvaged)) return unusable(error->message);
   const auto* data = std::get_if<SalvagedMember>(&contents.salvaged);
   if (data == nullptr) return undecided(contents, options, {.next = Load::kSalvaged});
@@ -236,22 +248,6 @@ std::optional<Refuse> foresee(const TakeOver& takeover, const Options& options) 
   return Refuse{kStorage, {"cannot take over from etcd: " + refusal->why}};
 }
 
-// Returns the resources that are too small, with their figures; empty if the data fits.
-std::string shortage_of(const EtcdData& data, std::uint64_t Fit::* needed) {
-  constexpr std::uint64_t kMiB = 1 << 20;
-  std::string text;
-  const auto add = [&](const Fit& fit, const std::string& resource) {
-    if (fit.*needed <= fit.present_bytes) return;
-    text += (text.empty() ? "the data needs " : "; it needs ") +
-            std::to_string((fit.*needed + kMiB - 1) / kMiB) + " MiB of " + resource +
-            ", but this server has " + std::to_string(fit.present_bytes / kMiB) + " MiB";
-  };
-  add(data.memory, "memory");
-  add(data.free_disk, "free disk space with --disk-reserve");
-  add(data.quota, "quota (--quota-backend-bytes, or half of the memory)");
-  return text;
-}
-
 // Has no steps: nothing changes until all voters have answered.
 Plan plan_takeover(const EtcdData& data, const std::optional<TakeoverPlan>& marked,
                    const Options& options) {
@@ -263,21 +259,19 @@ Plan plan_takeover(const EtcdData& data, const std::optional<TakeoverPlan>& mark
   // A voter that refuses never answers, so no directory gets a mark. With a mark it is too late,
   // since the cluster may exist. A restore has no working etcd to return to, so it only has to
   // start.
-  const std::string shortage =
-      shortage_of(data, held.restored_digest ? &Fit::least_bytes : &Fit::needed_bytes);
-  if (!shortage.empty() && !marked && !is_learner(held) && !options.skip_size_check) {
-    return refuse_etcd_folder(
-        "cannot take over from etcd: " + shortage +
-        ". Nothing was changed. Give the server more, or start etcd and delete keys. To go on at "
-        "the risk that writes are refused or the server ends, give --skip-size-check");
-  }
+  const bool must_fit = !marked && !is_learner(held) && !options.skip_size_check;
+  const std::string shortage = shortage_of(
+      held.size, data.room, held.restored_digest ? DataNeed::kToStart : DataNeed::kToTakeWrites);
+  if (must_fit && !shortage.empty())
+    return refuse_etcd_folder("cannot take over from etcd: " + shortage + kGiveMoreRoom);
   Founder self = options.self;
   if (marked) self.id = marked->find(held.member)->id;
   const auto is_other = [&](const EtcdMember& each) { return each.id != held.member; };
   TakeOver takeover{{self, held, data.predecessor, data.has_access_control, options.seed},
                     marked,
                     options.force_new_cluster && std::ranges::any_of(held.members, is_other)};
-  takeover.shortage = shortage_of(data, &Fit::needed_bytes);
+  if (must_fit && !held.restored_digest) takeover.options.room = data.room;
+  takeover.shortage = shortage_of(held.size, data.room, DataNeed::kToTakeWrites);
   takeover.foreseen = foresee(takeover, options);
   return {{}, std::move(takeover), self.id, true};
 }

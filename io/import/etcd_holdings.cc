@@ -213,8 +213,8 @@ Result<EtcdMemberData> read_etcd_member(const std::filesystem::path& folder) {
   if (!store) return error_at(path, store.error());
   // Each voter trains its own dictionary, or none. All then get the source's.
   if (log.is_restored()) holdings->restored_digest = store->digest_before_compression();
-  return EtcdMemberData{*std::move(file), *std::move(holdings), std::move(keys),
-                        store->size_bytes(), store->stored_bytes()};
+  holdings->size = {store->size_bytes(), store->stored_bytes()};
+  return EtcdMemberData{*std::move(file), *std::move(holdings), std::move(keys)};
 }
 
 }  // namespace anchor::io

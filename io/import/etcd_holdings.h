@@ -23,8 +23,6 @@ struct EtcdMemberData {
   MappedFile database;  // its lock keeps an etcd from starting
   EtcdHoldings holdings;
   KeySet keys;
-  std::uint64_t size_bytes = 0;  // as the quota counts it
-  std::uint64_t stored_bytes = 0;
 };
 // Reads the folder "member" of a data directory.
 Result<EtcdMemberData> read_etcd_member(const std::filesystem::path& folder);

@@ -130,7 +130,11 @@ Result<void> FileKeeper::write_again() {
   now.snapshot = done && lacks_snapshot ? snapshot : std::nullopt;
   now.lasts = !done || now.snapshot || !missing_file().empty();
   // Until now, the old files were the only complete ones. With the next commit, they are outdated.
-  if (!now.lasts) now.old_files = directory_.mark_abandoned();
+  if (!now.lasts) {
+    now.old_files = directory_.mark_abandoned();
+    // An operator who moves the old files back brings their mark along.
+    static_cast<void>(directory_.remove_file(kOutdatedFile));
+  }
   next_attempt_.reset();
   if (now.lasts)
     next_attempt_ = Clock::now() + (done ? kPauseBeforeAttempt : kPauseAfterFailedAttempt);

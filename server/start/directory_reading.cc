@@ -1,5 +1,6 @@
 #include "server/start/directory_reading.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <functional>
 #include <string>
@@ -7,7 +8,9 @@
 
 #include "core/codec/founding_codec.h"
 #include "core/codec/joining_codec.h"
+#include "core/storage/snapshot_directory.h"
 #include "io/import/value_check.h"
+#include "io/storage/disk_snapshot_files.h"
 #include "io/storage/hard_state_copy.h"
 #include "io/storage/state_replacement.h"
 #include "io/storage/stopped_member.h"
@@ -28,6 +31,13 @@ std::optional<Result<Value>> read_request(const std::string& directory, std::str
   return decode(Bytes::copy_of(*stored));
 }
 
+bool has_snapshots(const std::string& directory) {
+  const auto names = io::SnapshotFiles::for_reading(directory).list();
+  return names && std::ranges::any_of(*names, [](const std::string& name) {
+           return storage::parse_snapshot_name(name).has_value();
+         });
+}
+
 start::Contents read_small_files(const std::string& directory) {
   const auto has = std::bind_front(io::has_entry, directory);
   const auto hard_state = io::HardStateCopy::read(directory);
@@ -35,6 +45,7 @@ start::Contents read_small_files(const std::string& directory) {
           .has_replacement = io::has_replacement(directory),
           .has_database = has(io::kDatabaseFile),
           .has_hard_state = has(io::kHardStateFile),
+          .has_snapshots = has_snapshots(directory),
           .id_in_hard_state = hard_state ? std::optional(hard_state->state.self.id) : std::nullopt,
           .was_forced = has(io::kForcedFile),
           .proposal = read_request(directory, io::kFoundingFile, codec::decode_founding_proposal),

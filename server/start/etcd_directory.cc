@@ -10,7 +10,6 @@
 #include "io/storage/history_budget.h"
 #include "io/storage/offline_directory.h"
 #include "io/system/control_groups.h"
-#include "io/system/memory_budget.h"
 
 namespace anchor::server {
 namespace {
@@ -64,21 +63,16 @@ std::optional<start::EtcdFolder> read_etcd_folder(const std::string& directory) 
 }
 
 start::EtcdData summary_of(const io::EtcdMemberData& data, const Options& options) {
-  // For the program itself, and for the log's files.
-  constexpr std::uint64_t kBaseBytes = 8 << 20;
-  const std::uint64_t size = data.stored_bytes;
   const std::uint64_t reserve = io::fitting_reserve(options.dir, options.disk_reserve_bytes);
   const auto volume = io::volume_of(options.dir);
   const auto& origin = data.keys.origin();
   return {.holdings = data.holdings,
           .predecessor = origin ? std::optional(origin->meta.cluster_id) : std::nullopt,
           .has_access_control = data.keys.access()->enabled(),
-          .memory = {io::MemoryBudget::needed_for(size) + kBaseBytes, io::usable_memory_bytes(),
-                     size + size / 4 + kBaseBytes},
-          // Beside the first snapshot, the next one must fit.
-          .free_disk = {2 * size + io::room_for_reserve(reserve) + kBaseBytes,
-                        volume ? volume->free : UINT64_MAX, size + kBaseBytes},
-          .quota = {data.size_bytes + 1, settings_for(options, data.keys).quota_bytes}};
+          .room = {.memory_bytes = io::usable_memory_bytes(),
+                   .free_disk_bytes = volume ? volume->free : UINT64_MAX,
+                   .reserve_bytes = io::room_for_reserve(reserve),
+                   .quota_bytes = settings_for(options, data.keys).quota_bytes}};
 }
 
 bool does_etcd_run(const std::string& directory) {

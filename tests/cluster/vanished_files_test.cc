@@ -107,6 +107,27 @@ TEST_F(VanishedFiles, FilesThatMoveTogetherAreMarked) {
   EXPECT_EQ(contents_of_file(other / "outdated"), directory_ + "\n");
 }
 
+TEST_F(VanishedFiles, MarkThatIsMovedBackWithTheOldFilesIsRemoved) {
+  const fs::path moved = cluster_.path_of("moved");
+  change_files([&] { fs::rename(directory_, moved); });
+  ASSERT_TRUE(eventually([&] { return node_.put("/kv/new", "second").value().status == 200; }));
+  change_files([&] {
+    for (const char* name : {"raft.db", "raft.wal", "hardstate", "outdated"})
+      fs::rename(moved / name, fs::path(directory_) / name);
+  });
+  expect_write_to_survive("third");
+}
+
+TEST_F(VanishedFiles, StartKeepsSnapshotsThatAreAllThatIsLeft) {
+  node_.kill();
+  for (const char* name : {"raft.db", "raft.wal", "hardstate"})
+    fs::remove(fs::path(directory_) / name);
+  node_.start();
+  EXPECT_EQ(node_.wait(), Ended{.exit_code = 10});
+  EXPECT_TRUE(node_.output().contains("snapshot restore")) << node_.output();
+  EXPECT_FALSE(fs::is_empty(directory_ + "/snapshots"));
+}
+
 TEST_F(VanishedFiles, MovedDirectoryIsNotMarkedWhileItIsTheOnlyCompleteOne) {
   node_.process().limit_file_size(old_value_.size() - 1);
   change_files([&] { fs::rename(directory_, directory_ + ".moved"); });

@@ -189,6 +189,12 @@ TEST(Takeover, RefusesOnAllVotersWithoutChange) {
        [](EtcdServers& etcd) {
          for (std::size_t n = 0; n < 3; ++n) etcd.holdings(n).restored_digest = n / 2;
        }},
+      {"needs 208 MiB of memory, but m2 has 100 MiB",
+       [](EtcdServers& etcd) {
+         etcd.holdings(1).consistent_index = etcd.holdings(1).applied_index = 60;
+         etcd.holdings(1).size = {100 << 20, 100 << 20};
+         etcd.servers[2].options.room = DataRoom{.memory_bytes = 100 << 20};
+       }},
       {"two members have the name",
        [](EtcdServers& etcd) { etcd.servers[1].options.self.id = raft::ServerId("m0"); }}};
   for (const auto& [cause, change] : cases) {

@@ -30,6 +30,9 @@ const std::vector<Row> kTable{
     {"",                                     "other-address",   "options: make them the same"},
     {"",                                     "bad-cluster",     "options: bad cluster"},
     {"hardstate no-member",                  "",                "lock create"},
+    {"snapshots",                            "",                "storage: snapshot restore"},
+    {"snapshots",                            "peers expect",    "lock create"},
+    {"snapshots",                            "peers",           "lock token join"},
     {"proposal",                             "peers",           "lock create"},
     {"proposal",                             "other-id",        "identity: its previous id"},
     {"newer-proposal",                       "",                "storage: a newer version"},
@@ -63,7 +66,10 @@ const std::vector<Row> kTable{
     {"db damaged forced",                    "force",           "lock begin-repair repair"},
     {"db intact forced",                     "",                "lock unnote count forget resume"},
     {"db intact salvaged alone",             "force",           "lock note count forget resume"},
-    {"hardstate damaged",                    "force",           "lock note begin-repair repair"},
+    {"hardstate damaged",                    "force",           "storage: raft.db is missing"},
+    {"hardstate beyond-repair",              "force",           "storage: cannot be repaired"},
+    {"hardstate damaged forced",             "force",           "lock begin-repair repair"},
+    {"hardstate no-member",                  "force",           "lock note create"},
     {"",                                     "force",           "lock note create"},
     {"db salvaged gap",                      "force",           "storage: anchorctl recover dir"},
     {"db salvaged gap alone",                "force",           "storage: anchorctl recover dir"},
@@ -84,8 +90,8 @@ const std::vector<Row> kTable{
     {"folder final-mark changed db",         "etcd",            "storage: restore it again"},
     {"folder db",                            "etcd",            "storage: except 'member'"},
     {"folder db",                            "",                "load-member"},
-    {"folder data no-memory",                "etcd",            "storage: 9 MiB of memory, but"},
-    {"folder data no-disk",                  "etcd",            "storage: this server has 5 MiB"},
+    {"folder data no-memory",                "etcd",            "storage: 72 MiB of memory, but"},
+    {"folder data no-disk",                  "etcd",            "storage: this server has 50 MiB"},
     {"folder data no-quota",                 "etcd",            "storage: --skip-size-check"},
     {"folder data no-memory",                "etcd skip",       "take-over"},
     {"folder data no-disk open-mark",        "etcd",            "take-over"},
@@ -105,7 +111,9 @@ const std::vector<Row> kMemberSteps{
 
 const raft::ServerId kId("n1");
 const Error kDamage{"damaged", Error::Kind::kDamaged};
-constexpr Fit kTooSmall{9 << 20, 5 << 20};
+constexpr DataSize kSize{64 << 20, 32 << 20};
+// Enough to start with that data, but not to take writes.
+constexpr std::uint64_t kTooSmall = 50 << 20;
 
 using Meanings = std::map<std::string, std::function<void()>>;
 
@@ -123,6 +131,7 @@ Meanings own_files(Contents& c) {
   };
   return {{"db", [&] { c.has_database = c.has_hard_state = true; }},
           {"hardstate", [&] { c.has_hard_state = true; }},
+          {"snapshots", [&] { c.has_snapshots = true; }},
           {"forced", [&] { c.was_forced = true; }},
           {"replacement", [&] { c.has_replacement = true; }},
           {"outdated", [&] { c.successor = "/new"; }},
@@ -155,14 +164,15 @@ Meanings etcd_files(Contents& c) {
       {"final-mark", [&] { c.etcd_folder->mark = TakeoverMark{50}; }},
       {"emptied", [&] { c.etcd_folder->consistent_index = 0; }},
       {"changed", [&] { c.etcd_folder->consistent_index = 3; }},
-      {"data", [&] { c.etcd_data = EtcdData{{.member = 1, .members = {{1}, {2}}}}; }},
+      {"data",
+       [&] { c.etcd_data = EtcdData{{.member = 1, .members = {{1}, {2}}, .size = kSize}}; }},
       {"bad-data", [&] { c.etcd_data = kDamage; }},
       {"restored", [&] { std::get<EtcdData>(c.etcd_data).holdings.restored_digest = 1; }},
-      {"no-memory", [&] { std::get<EtcdData>(c.etcd_data).memory = kTooSmall; }},
-      {"too-large", [&] { std::get<EtcdData>(c.etcd_data).memory = {9, 5, 6}; }},
+      {"no-memory", [&] { std::get<EtcdData>(c.etcd_data).room.memory_bytes = kTooSmall; }},
+      {"too-large", [&] { std::get<EtcdData>(c.etcd_data).room.memory_bytes = kTooSmall / 2; }},
       {"learner", [&] { std::get<EtcdData>(c.etcd_data).holdings.members[0].is_learner = true; }},
-      {"no-disk", [&] { std::get<EtcdData>(c.etcd_data).free_disk = kTooSmall; }},
-      {"no-quota", [&] { std::get<EtcdData>(c.etcd_data).quota = kTooSmall; }}};
+      {"no-disk", [&] { std::get<EtcdData>(c.etcd_data).room.free_disk_bytes = kTooSmall; }},
+      {"no-quota", [&] { std::get<EtcdData>(c.etcd_data).room.quota_bytes = kTooSmall; }}};
 }
 
 Plan plan_for(const Row& row) {
@@ -210,6 +220,16 @@ TEST(StartPlan, FollowsTheTable) {
     EXPECT_EQ(text_of(plan_for(row), row.plan.substr(row.plan.find(' ') + 1)), row.plan)
         << row.directory << " | " << row.options;
   }
+}
+
+TEST(StartPlan, VoterTellsItsRoomUnlessItsCheckIsSkipped) {
+  const auto room_of = [](const char* directory, const char* options) {
+    return std::get<TakeOver>(plan_for({directory, options, ""}).next).options.room;
+  };
+  EXPECT_TRUE(room_of("folder data", "etcd"));
+  EXPECT_FALSE(room_of("folder data", "etcd skip"));
+  EXPECT_FALSE(room_of("folder data open-mark", "etcd"));
+  EXPECT_FALSE(room_of("folder data restored", "etcd"));
 }
 
 TEST(StartPlan, EndsWithTheMembersSteps) {
