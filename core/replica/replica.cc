@@ -58,6 +58,11 @@ Output Replica::step(Instant now, std::span<const Input> inputs) {
   std::optional<raft::StepInvariants> invariants;
   if (state_.options.check_invariants) invariants.emplace(state_.raft);
 
+  // A leader takes a step for each heartbeat.
+  if (state_.raft.is_leader()) {
+    state_.pauses.step(state_.now, now, 2 * state_.options.raft.heartbeat_interval,
+                       state_.leader_wait());
+  }
   state_.now = now;
   own_transactions_.clear();
   unseen_.begin(state_.store);
@@ -240,6 +245,7 @@ void Replica::take(const SnapshotReceived& input) {
 void Replica::update_leader() {
   if (!leader_contact_.update(state_, requests_)) return;
   requests_.leader_changed();
+  state_.pauses = {};
   // The last entry of a new leader is its own.
   state_.unapplied.begin(
       state_.raft.is_leader() ? state_.raft.log().last().index.previous() : raft::Index(),

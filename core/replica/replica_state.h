@@ -15,6 +15,7 @@
 #include "core/kv/store/store_jobs.h"
 #include "core/raft/raft.h"
 #include "core/raft/types/raft_options.h"
+#include "core/replica/leases/pause_grace.h"
 #include "core/replica/replica_io.h"
 #include "core/replica/requests/unapplied_work.h"
 #include "core/replica/upkeep/log_dates.h"
@@ -134,6 +135,7 @@ struct ReplicaState {
   raft::Index applied_index;
   UnappliedWork unapplied{options.unapplied_work};
   LogDates dates;
+  PauseGrace pauses;
   MemoryRoom memory_room = MemoryRoom::kAmple;
   SmallestMemory smallest_memory{};
   // Whether the entry after that one is being applied in slices (SlicedCommands).

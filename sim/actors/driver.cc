@@ -11,6 +11,7 @@ Driver::Driver(const Setup& setup) : world_(setup) {
   world_.add_witness(repair_checks_);
   world_.add_witness(force_checks_);
   world_.add_witness(neighbour_checks_);
+  world_.add_witness(renewal_checks_);
   world_.add_witness(work_checks_);
   if (setup.steady) world_.add_witness(steady_checks_);
 }

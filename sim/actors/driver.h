@@ -8,6 +8,7 @@
 #include "sim/checks/all_checks.h"
 #include "sim/checks/force_checks.h"
 #include "sim/checks/neighbour_checks.h"
+#include "sim/checks/renewal_checks.h"
 #include "sim/checks/repair_checks.h"
 #include "sim/checks/steady_checks.h"
 #include "sim/checks/work_checks.h"
@@ -68,6 +69,7 @@ class Driver final : private Witness {
   RepairChecks repair_checks_{world_, checks_.checker()};
   ForceChecks force_checks_{checks_.checker()};
   NeighbourChecks neighbour_checks_;
+  RenewalChecks renewal_checks_{world_, checks_.checker().leases()};
   WorkChecks work_checks_{world_.setup()};
   SteadyChecks steady_checks_{world_};
   Instant limit_ = Instant::max();

@@ -75,6 +75,7 @@ class ClusterChecker {
   std::vector<const raft::Configuration*> configurations() const;
 
   LeaseChecks& leases() { return leases_; }
+  const LeaseChecks& leases() const { return leases_; }
   LockChecks& locks() { return locks_; }
   const LockChecks& locks() const { return locks_; }
 

@@ -19,6 +19,12 @@ bool LeaseChecks::over(const Open& lease, Instant now) const {
          (!lease.told || passed(lease.told->asked, lease.told->remaining));
 }
 
+bool LeaseChecks::had_time_left(kv::LeaseId id, Instant at) const {
+  const auto lease = open_.find(id);
+  return max_drift_ && lease != open_.end() && lease->second.renewed <= at &&
+         at < lease->second.kept + lease->second.ttl;
+}
+
 void LeaseChecks::granted(kv::LeaseId id, Duration ttl, Instant now) {
   open_[id] = {.ttl = ttl, .kept = now, .renewed = now};
   granted_[id] = now;

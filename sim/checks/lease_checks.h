@@ -33,6 +33,8 @@ class LeaseChecks {
   // exists now.
   void told(const kv::LeaseQuery& query, const kv::LeaseAnswer& answer, bool exists, Instant asked,
             Instant now);
+  // Returns whether the lease had certainly not run out at this past time.
+  bool had_time_left(kv::LeaseId id, Instant at) const;
 
  private:
   // An answer with the remaining time.

@@ -110,6 +110,8 @@ constexpr auto kPromises = std::to_array<Promise>({
      "No client makes a step long, or lets the log run far ahead of the state.", ""},
     {"renewal-in-time-counts", "A leader lets no lease expire while its keep-alive is waiting.",
      ""},
+    {"lease-outlasts-pause", "A leader that was paused reads the waiting keep-alives first.", ""},
+    {"renewal-follows-leader", "A keep-alive that a leader has not answered goes to the next.", ""},
     {"lease-told-as-it-is lease-time-told lease-stays-gone",
      "An answer about a client's lease describes that lease and its remaining time.", ""},
     {"lock-held-twice fencing-token-grows",

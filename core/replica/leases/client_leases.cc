@@ -278,7 +278,8 @@ std::optional<Instant> ClientLeases::expiry_due(const ReplicaState& replica) con
   // A client may wait for a large command before it sends its next renewal.
   if (replica.applies_slices) return std::nullopt;
   if (!replica.accepts_writes() || expiry_.any_expiring()) return std::nullopt;
-  return expiry_.next_expiry();
+  const auto due = expiry_.next_expiry();
+  return due && replica.pauses.defers(*due) ? std::nullopt : due;
 }
 
 void ClientLeases::expire(ReplicaState& replica) {
@@ -286,8 +287,8 @@ void ClientLeases::expire(ReplicaState& replica) {
   expiry_.advance(leases);
   const auto due = expiry_due(replica);
   if (!due || *due > replica.now) return;
-  const kv::ExpireLeases expired =
-      expiry_.take_expired(leases, replica.now, replica.raft.term().value());
+  const kv::ExpireLeases expired = expiry_.take_expired(leases, replica.pauses.horizon(replica.now),
+                                                        replica.raft.term().value());
   if (expired.leases.empty()) return;
   if (!replica.propose(expired)) {
     expiry_.postpone(expired, replica.now + replica.options.raft.election_timeout);

@@ -42,10 +42,11 @@ void SessionExpiry::postpone(const kv::ExpireSessions& taken, Instant until) {
   for (const auto& idle : taken.sessions) expiries_.set(idle.id, until);
 }
 
-kv::ExpireSessions SessionExpiry::take_expired(const kv::Sessions& sessions, Instant now) {
+kv::ExpireSessions SessionExpiry::take_expired(const kv::Sessions& sessions, Instant now,
+                                               const PauseGrace& pauses) {
   constexpr std::size_t kSessionsPerEntry = 1000;
   kv::ExpireSessions expire;
-  while (expiries_.next() && *expiries_.next() <= now &&
+  while (expiries_.next() && *expiries_.next() <= pauses.horizon(now) &&
          expire.sessions.size() < kSessionsPerEntry) {
     const SessionId id = expiries_.first();
     const auto session = sessions.find(id);
@@ -61,7 +62,8 @@ kv::ExpireSessions SessionExpiry::take_expired(const kv::Sessions& sessions, Ins
 
 void SessionExpiry::expire(ReplicaState& replica) {
   while (deadline(replica) && *deadline(replica) <= replica.now) {
-    const kv::ExpireSessions expired = take_expired(replica.store.sessions(), replica.now);
+    const kv::ExpireSessions expired =
+        take_expired(replica.store.sessions(), replica.now, replica.pauses);
     if (expired.sessions.empty()) continue;
     if (!replica.propose(expired)) {
       postpone(expired, replica.now + replica.options.raft.election_timeout);

@@ -43,13 +43,15 @@ class SessionExpiry {
   void postpone(const kv::ExpireSessions& taken, Instant until);
   // Returns sessions that have expired, a limited number at a time. Each is returned again only
   // after another time-out; by then it should be closed.
-  kv::ExpireSessions take_expired(const kv::Sessions& sessions, Instant now);
+  kv::ExpireSessions take_expired(const kv::Sessions& sessions, Instant now,
+                                  const PauseGrace& pauses = {});
 
   // Proposes to close the sessions that have expired.
   void expire(ReplicaState& replica);
   // Returns when to call expire() even if no input arrives.
   std::optional<Instant> deadline(const ReplicaState& replica) const {
-    return replica.accepts_writes() ? next_expiry() : std::nullopt;
+    const auto due = next_expiry();
+    return due && replica.accepts_writes() && !replica.pauses.defers(*due) ? due : std::nullopt;
   }
 
  private:

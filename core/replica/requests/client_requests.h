@@ -35,7 +35,8 @@ struct LeaderRequest {
 // Requests for locks are served by `Locks`, which is itself a client, with requests of its own.
 class ClientRequests {
  public:
-  // The stages of a request. A proposal that was certainly not applied returns to the first.
+  // The stages of a request. A proposal that was certainly not applied, or may be repeated, returns
+  // to the first.
   struct AwaitsLeader {};
   // A write waits for its lane, or a read for its share of a step's work.
   struct AwaitsTurn {};

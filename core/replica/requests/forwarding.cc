@@ -76,7 +76,22 @@ bool LeaderContact::update(ReplicaState& replica, ClientRequests& requests) {
   if (dead) lost_leader_.reset();
   replica.leader = leader;
   term_ = replica.raft.term();
+  if (leader) take_back_queries(replica, requests);
   return true;
+}
+
+// A query or renewal of a lease can be repeated, so it need not wait for an earlier leader, which
+// may be frozen.
+void LeaderContact::take_back_queries(const ReplicaState& replica, ClientRequests& requests) {
+  std::erase_if(forwarded_, [&](const auto& each) {
+    const Forwarded& sent = each.second;
+    const ClientRequests::Request* request = requests.find(sent.id);
+    if (request == nullptr || sent.term == term_ ||
+        !std::holds_alternative<raft::Query>(std::get<raft::Proposal>(request->body)))
+      return false;
+    requests.await_leader(replica, sent.id);
+    return true;
+  });
 }
 
 void LeaderContact::connection_lost(const ReplicaState& replica, const raft::ServerId& peer) {

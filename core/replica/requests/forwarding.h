@@ -57,6 +57,7 @@ class LeaderContact {
 
   bool leader_unreachable(const ReplicaState& replica) const;
   void limit_waits(const ReplicaState& replica, ClientRequests& requests, Instant until) const;
+  void take_back_queries(const ReplicaState& replica, ClientRequests& requests);
 
   // The term at the last update().
   raft::Term term_;

@@ -309,6 +309,50 @@ TEST(ReplicaLeases, NewLeaderRestartsFullTtl) {
   EXPECT_FALSE(has_lease(servers, 2, lease));
 }
 
+TEST(ReplicaLeases, KeepAliveFollowsNewLeader) {
+  for (const int successor : {2, 3}) {
+    Servers servers = with_leader();
+    const kv::LeaseId lease = grant(servers, 1, 60s);
+    servers.cut_off(1);
+    const RequestId kept = keep_alive(servers, 2, lease);
+    const RequestId written = servers[2].write("a");
+    servers.settle();
+    servers.elect(successor);
+    const auto* told = servers[2].answer<LeaseQueryDone>(kept);
+    EXPECT_TRUE(told && told->answer) << successor;
+    EXPECT_FALSE(servers[2].answer<WriteApplied>(written)) << "a write is never sent twice";
+  }
+}
+
+TEST(ReplicaLeases, KeepAliveThatWaitedThroughPausesCounts) {
+  Servers servers(1);
+  servers.elect(1);
+  const kv::LeaseId renewed = grant(servers, 1, 5s);
+  const kv::LeaseId abandoned = grant(servers, 1, 5s);
+  servers[1].ask(kv::Command(kv::OpenSession{}), 10s);
+  for (int pause = 0; pause < 2; ++pause) {
+    servers.settle();
+    servers[1].wait(3600s);
+  }
+  servers.heartbeat(1);
+  EXPECT_EQ(servers[1].store().sessions().size(), 1U);
+  keep_alive(servers, 1, renewed);
+  for (const Instant end = servers[1].now() + 1300ms; servers[1].now() < end;) servers.heartbeat(1);
+  EXPECT_TRUE(has_lease(servers, 1, renewed));
+  EXPECT_FALSE(has_lease(servers, 1, abandoned));
+}
+
+TEST(ReplicaLeases, EndlessPausesDoNotPreventExpiry) {
+  Servers servers(1);
+  servers.elect(1);
+  const kv::LeaseId lease = grant(servers, 1, 5s);
+  for (int pause = 0; pause < 50; ++pause) {
+    servers[1].wait(2s);
+    servers.settle();
+  }
+  EXPECT_FALSE(has_lease(servers, 1, lease));
+}
+
 // etcd #15247: a deposed leader must not expire leases by its timer.
 TEST(ReplicaLeases, DisconnectedLeaderExpiresNone) {
   Servers servers = with_leader();
