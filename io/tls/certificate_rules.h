@@ -5,9 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "core/base/result.h"
-#include "io/tls/certificates.h"
-
 namespace anchor::io {
 
 // A certificate must have one of these names, unless both lists are empty.
@@ -28,10 +25,8 @@ struct CertificateRules {
   // A server that connects to this one may present a client's certificate.
   bool callers_are_clients = false;
   CallersHost callers_host = CallersHost::kChecked;
+  // Usages and issuers are judged as by etcd (certificate_chains.h).
+  bool as_etcd = false;
 };
-
-// Returns the serial numbers in all revocation lists of a file in DER or PEM. Checks neither the
-// signatures of the lists nor their dates: the file is trusted like that of the CAs.
-Result<std::set<std::string>> revoked_serials_in(const PemFile& file);
 
 }  // namespace anchor::io

@@ -10,6 +10,7 @@
 #include "core/base/assert.h"
 #include "core/base/text.h"
 #include "io/net/system_authorities.h"
+#include "io/tls/certificate_chains.h"
 #include "io/tls/openssl_support.h"
 
 namespace anchor::io {
@@ -17,50 +18,6 @@ namespace {
 
 // Keys and signatures need the strength of 112 bits.
 constexpr int kSecurityLevel = 2;
-
-// Returns why a certificate is refused. `error` is one of X509_V_ERR_*.
-std::string certificate_problem(int error, const std::string& host) {
-  switch (error) {
-    case X509_V_ERR_CERT_HAS_EXPIRED:
-      return "has expired";
-    case X509_V_ERR_CERT_NOT_YET_VALID:
-      return "is not valid yet; check the clocks";
-    case X509_V_ERR_HOSTNAME_MISMATCH:
-    case X509_V_ERR_IP_ADDRESS_MISMATCH:
-      return "is for another host than " + host;
-    case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
-    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
-    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-      return "is not signed by a trusted CA";
-    case X509_V_ERR_INVALID_PURPOSE:
-      return "has the wrong key usage: a client needs clientAuth, and a server both serverAuth and "
-             "clientAuth";
-    case X509_V_ERR_CA_KEY_TOO_SMALL:
-    case X509_V_ERR_EE_KEY_TOO_SMALL:
-      return "has a key that is too weak: RSA needs at least 2048 bits";
-    case X509_V_ERR_CA_MD_TOO_WEAK:
-      return "is signed with a hash that is too weak: use SHA-256";
-    case X509_V_ERR_CERT_REVOKED:
-      return "is revoked, or its CA is";
-    case X509_V_ERR_APPLICATION_VERIFICATION:
-      return "has none of the allowed names";
-    case X509_V_ERR_CERT_REJECTED:
-      return "is not a server certificate: it lacks the URI anchor://server/ID";
-    default:
-      return std::string("is invalid: ") + X509_verify_cert_error_string(error);
-  }
-}
-
-std::string certificate_problem(const X509_STORE_CTX* check, const std::string& host) {
-  const X509* certificate = X509_STORE_CTX_get_current_cert(check);
-  const std::string name =
-      certificate == nullptr ? "" : openssl::summary_of(*certificate).common_name;
-  return "the certificate " + in_quotes(name) + " " +
-         certificate_problem(X509_STORE_CTX_get_error(check), host);
-}
 
 // Returns why a connection has failed, and clears OpenSSL's errors.
 std::string protocol_problem(SSL_CTX* context) {
@@ -106,23 +63,9 @@ Result<void> use_certificate(SSL_CTX* context, const CertifiedKey& own) {
   return failure("cannot use " + own.certificate.path + ": " + openssl::take_error());
 }
 
-bool is_valid_now(const X509* certificate) {
-  return X509_cmp_timeframe(nullptr, X509_get0_notBefore(certificate),
-                            X509_get0_notAfter(certificate)) == 0;
-}
-
-// OpenSSL prefers a trusted issuer to one that the other side presents, even an expired one.
-int find_trusted_issuer(X509** issuer, X509_STORE_CTX* check, X509* certificate) {
-  const int found = X509_STORE_CTX_get1_issuer(issuer, check, certificate);
-  if (found != 1 || is_valid_now(*issuer)) return found;
-  const STACK_OF(X509)* presented = X509_STORE_CTX_get0_untrusted(check);
-  for (int i = 0; i < sk_X509_num(presented); ++i) {
-    X509* other = sk_X509_value(presented, i);
-    if (X509_check_issued(other, certificate) != X509_V_OK || !is_valid_now(other)) continue;
-    X509_free(std::exchange(*issuer, nullptr));
-    return 0;
-  }
-  return found;
+template <bool kOfCaller>
+int verify_as_etcd(int valid, X509_STORE_CTX* check) {
+  return valid == 1 || openssl::excuse_as_etcd(check, kOfCaller) ? 1 : 0;
 }
 
 // A resumed session has the certificate of its first handshake, so it must end before that does.
@@ -232,7 +175,6 @@ bool set_protocol(SSL_CTX* context, const TlsProtocol& protocol) {
   SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
   SSL_CTX_sess_set_cache_size(context, 4096);
   SSL_CTX_sess_set_new_cb(context, limit_session);
-  X509_STORE_set_get_issuer(SSL_CTX_get_cert_store(context), find_trusted_issuer);
   const unsigned char session_context = 1;
   return SSL_CTX_set_session_id_context(context, &session_context, 1) == 1 &&
          SSL_CTX_set_num_tickets(context, 1) == 1 &&
@@ -285,13 +227,17 @@ struct TlsEngine::Callbacks {
     const auto* ssl =
         static_cast<SSL*>(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
     TlsEngine& self = engine(SSL_get_rbio(ssl));
-    if (valid == 1) {
-      if (X509_STORE_CTX_get_error_depth(check) > 0) return 1;
-      const int verdict = self.context_.judge(check, SSL_is_server(ssl) == 1);
-      if (verdict == X509_V_OK) return 1;
-      X509_STORE_CTX_set_error(check, verdict);
+    const bool of_caller = SSL_is_server(ssl) == 1;
+    if (valid != 1) {
+      if (self.context_.rules_->as_etcd && openssl::excuse_as_etcd(check, of_caller)) return 1;
+      self.error_ = Error{openssl::certificate_problem(check, of_caller, self.host_)};
+      return 0;
     }
-    self.error_ = Error{certificate_problem(check, self.host_)};
+    if (X509_STORE_CTX_get_error_depth(check) > 0) return 1;
+    const int verdict = self.context_.judge(check, of_caller);
+    if (verdict == X509_V_OK) return 1;
+    X509_STORE_CTX_set_error(check, verdict);
+    self.error_ = Error{openssl::certificate_problem(*X509_STORE_CTX_get0_cert(check), verdict)};
     return 0;
   }
 };
@@ -308,6 +254,7 @@ Result<TlsContext> TlsContext::create(const CertifiedKey& own, const PemFile& au
   SSL_CTX* context = made.context_.get();
   if (context == nullptr || !set_protocol(context, protocol))
     return failure("cannot set up TLS: " + openssl::take_error());
+  openssl::set_issuer_search(SSL_CTX_get_cert_store(context), made.rules_->as_etcd);
   const bool verifies = expects != Expects::kUnverified;
   Result<void> done = use_certificate(context, own);
   if (done && verifies) done = trust_authorities(context, authorities);
@@ -336,7 +283,8 @@ TlsContext TlsContext::with_optional_usages(bool optional) const {
 bool TlsContext::has_usages_of_server(X509& certificate, bool of_caller) const {
   if (of_caller && rules_->callers_are_clients) return true;
   if ((X509_get_extension_flags(&certificate) & EXFLAG_XKUSAGE) == 0) return usages_are_optional_;
-  return (X509_get_extended_key_usage(&certificate) & XKU_SSL_SERVER) != 0;
+  const std::uint32_t of_server = XKU_SSL_SERVER | (rules_->as_etcd ? XKU_ANYEKU : 0);
+  return (X509_get_extended_key_usage(&certificate) & of_server) != 0;
 }
 
 int TlsContext::judge(X509_STORE_CTX* check, bool of_caller) const {
@@ -361,16 +309,19 @@ Result<void> TlsContext::verify_own_certificate(Use use) const {
                         SSL_CTX_get0_certificate(context_.get()), chain);
     X509_STORE_CTX_set_purpose(check.get(), purpose);
     X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(check.get()), kSecurityLevel);
+    if (rules_->as_etcd)
+      X509_STORE_CTX_set_verify_cb(check.get(),
+                                   as_caller ? verify_as_etcd<true> : verify_as_etcd<false>);
     if (X509_verify_cert(check.get()) == 1) {
       X509& own = *SSL_CTX_get0_certificate(context_.get());
       const bool by_host =
           expects_ == Expects::kHostCertificate && !openssl::summary_of(own).server_id;
       if (!by_host || has_usages_of_server(own, as_caller)) continue;
-      X509_STORE_CTX_set_error(check.get(), X509_V_ERR_INVALID_PURPOSE);
+      return failure(openssl::certificate_problem(own, X509_V_ERR_INVALID_PURPOSE));
     }
     const bool lacks_issuer =
         X509_STORE_CTX_get_error(check.get()) == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY;
-    return failure(certificate_problem(check.get(), "") +
+    return failure(openssl::certificate_problem(check.get(), as_caller, "") +
                    (lacks_issuer
                         ? "; check the CA file, and append any intermediate CA to the certificate"
                         : ""));

@@ -6,9 +6,23 @@
 
 #include "core/base/text.h"
 #include "io/net/host_port.h"
+#include "io/tls/revocation_lists.h"
 #include "server/process/log_events.h"
 
 namespace anchor::server {
+namespace {
+
+// Such parts are mostly comments, so the warnings do not change the cluster's verdict.
+void warn_of_skipped_parts(const io::PemFile& file, std::vector<monitor::Warning>& warnings) {
+  const io::Revocations read = io::revocations_in(file).value_or(io::Revocations());
+  for (const std::string& part : read.skipped) {
+    warnings.push_back(
+        {file.path + ", " + part + ": this is not a revocation list, and revokes nothing",
+         "remove it, or replace it by an intact list in PEM or DER", true});
+  }
+}
+
+}  // namespace
 
 Result<CertificateFiles> CertificateFiles::load(const Options& options, const std::string& id,
                                                 std::optional<bool> accepts_hosts) {
@@ -104,6 +118,9 @@ Result<bool> CertificateFiles::update() {
 
 Result<CertificateFiles::Loaded> CertificateFiles::parse(const Files& files) const {
   Loaded loaded{.files = files, .certificates = list(files)};
+  warn_of_skipped_parts(files.clients.crl, loaded.skipped_revocations);
+  if (files.peers && files.peers->crl != files.clients.crl)
+    warn_of_skipped_parts(files.peers->crl, loaded.skipped_revocations);
   if (options_.can_dial()) {
     // The next start will not know the setting either, so only the option counts.
     const bool lenient = asks_for_etcd_rules_ && (!rules_.known_to_be_off || lacks_usages());
@@ -180,7 +197,7 @@ bool CertificateFiles::reload(Log& log, bool requested) {
 // --- Warnings -----------------------------------------------------------------------------------
 
 std::vector<monitor::Warning> CertificateFiles::misfits() const {
-  std::vector<monitor::Warning> found;
+  std::vector<monitor::Warning> found = loaded_.skipped_revocations;
   for (const Host& host : advertised_hosts_) {
     if (covers(loaded_, host)) continue;
     found.push_back({host.path + " is not valid for the advertised host " + host.name +

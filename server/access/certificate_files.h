@@ -49,7 +49,8 @@ class CertificateFiles {
   // Loads the files if they have changed, and returns whether new certificates are in use. Logs a
   // problem once, and the outcome always if an operator has `requested` this.
   bool reload(Log& log, bool requested);
-  // Returns why others may refuse this server's certificates, apart from their expiry.
+  // Returns why others may refuse this server's certificates, apart from their expiry, and which
+  // parts of the revocation files have no effect.
   std::vector<monitor::Warning> misfits() const;
   // Logs once a day which certificates expire within 30 days.
   void warn_of_expiry(Log& log, Instant now);
@@ -73,6 +74,7 @@ class CertificateFiles {
     std::string peer_problem{};  // why a server with a plain peer port cannot dial with TLS
     std::optional<io::TlsContext> clients{};
     std::vector<Listed> certificates{};  // this server's own first
+    std::vector<monitor::Warning> skipped_revocations{};
   };
   // An advertised host, and the certificate that must cover it.
   struct Host {

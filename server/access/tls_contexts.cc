@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "io/tls/revocation_lists.h"
 
 namespace anchor::server {
 namespace {
@@ -64,15 +65,16 @@ class PeerContextMaker {
       made_.lacks_usages |= !chain->front().server_id && !chain->front().has_usages;
       made_.dials_without_hosts = has_two_ && !chain->front().has_hosts;
     }
-    auto revoked = io::revoked_serials_in(files_.crl);
+    auto revoked = io::revocations_in(files_.crl);
     if (!revoked) return std::unexpected(revoked.error());
     // The other servers will have certificates of the same kinds.
     rules_ = {.names = options_.peer_names,
-              .revoked_serials = *std::move(revoked),
+              .revoked_serials = std::move(revoked->serials),
               .callers_are_clients = has_two_,
               .callers_host = options_.skips_callers_host ? kUnchecked
                               : made_.dials_without_hosts ? kCheckedIfNamed
-                                                          : kChecked};
+                                                          : kChecked,
+              .as_etcd = options_.as_etcd};
     return {};
   }
 
@@ -114,16 +116,19 @@ Result<ClientTlsFiles> read_client_files(const TlsOptions& options) {
 }
 
 Result<io::TlsContext> client_context(const TlsOptions& options, const ClientTlsFiles& files) {
-  auto revoked = io::revoked_serials_in(files.crl);
+  auto revoked = io::revocations_in(files.crl);
   if (!revoked) return std::unexpected(revoked.error());
   // Even a required certificate is optional in the handshake, because health checks need none.
   const TlsExpects expects = options.automatic ? TlsExpects::kUnverified
                              : options.client_auth == ClientAuth::kNone
                                  ? TlsExpects::kNothing
                                  : TlsExpects::kOptionalCertificate;
-  return io::TlsContext::create(
-      files.own, files.client_ca.text.empty() ? files.ca : files.client_ca, expects,
-      options.protocol, {.names = options.client_names, .revoked_serials = *std::move(revoked)});
+  return io::TlsContext::create(files.own,
+                                files.client_ca.text.empty() ? files.ca : files.client_ca, expects,
+                                options.protocol,
+                                {.names = options.client_names,
+                                 .revoked_serials = std::move(revoked->serials),
+                                 .as_etcd = options.as_etcd});
 }
 
 Result<PeerTlsFiles> read_peer_files(const TlsOptions& options) {

@@ -134,6 +134,7 @@ Result<void> complete_tls(Options& options) {
   if (tls.peer_identity == PeerIdentity::kHost &&
       !kv::level_has(options.feature_level, kv::Capability::kEtcdMembers))
     return failure("--peer-identity host needs feature level 5");
+  tls.as_etcd = options.as_etcd;
   tls.has_plain_peer_url = !std::ranges::all_of(options.listen_peer_urls, &io::Url::tls);
   tls.has_only_plain_peer_urls = tls.has_plain_peer_url && !has_https(options.listen_peer_urls);
   if (tls.has_plain_peer_url && !tls.has_only_plain_peer_urls && options.peer_urls.empty())

@@ -44,6 +44,8 @@ struct TlsOptions {
   bool has_only_plain_peer_urls = false;
 
   io::TlsProtocol protocol;
+  // As in io::CertificateRules. It follows from the kind of the command line.
+  bool as_etcd = false;
   // The system's CAs stand in for a missing file of CAs.
   bool system_ca = false;
   // The server creates its own certificate, which others cannot verify.

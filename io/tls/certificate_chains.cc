@@ -1,0 +1,180 @@
+#include "io/tls/certificate_chains.h"
+
+#include <cstdint>
+#include <utility>
+
+#include "core/base/text.h"
+
+namespace anchor::io::openssl {
+namespace {
+
+// --- Issuers ------------------------------------------------------------------------------------
+
+bool is_valid_now(const X509* certificate) {
+  return X509_cmp_timeframe(nullptr, X509_get0_notBefore(certificate),
+                            X509_get0_notAfter(certificate)) == 0;
+}
+
+// Returns the trusted CA that has signed the certificate, preferring one that is valid now; null if
+// there is none, or if fewer than `least_namesakes` CAs have the issuer's name.
+Owned<X509> trusted_signer(X509_STORE_CTX* check, X509* certificate, int least_namesakes = 1) {
+  ERR_set_mark();
+  STACK_OF(X509)* named = X509_STORE_CTX_get1_certs(check, X509_get_issuer_name(certificate));
+  const bool searches = sk_X509_num(named) >= least_namesakes;
+  Owned<X509> signer;
+  while (sk_X509_num(named) > 0) {
+    Owned<X509> next(sk_X509_pop(named));
+    if (!searches || (signer && is_valid_now(signer.get()))) continue;
+    if (X509_verify(certificate, X509_get0_pubkey(next.get())) == 1) signer = std::move(next);
+  }
+  sk_X509_free(named);
+  ERR_pop_to_mark();
+  return signer;
+}
+
+// OpenSSL prefers a trusted issuer to one that the other side presents, even an expired one.
+int find_trusted_issuer(X509** issuer, X509_STORE_CTX* check, X509* certificate) {
+  const int found = X509_STORE_CTX_get1_issuer(issuer, check, certificate);
+  if (found != 1 || is_valid_now(*issuer)) return found;
+  const STACK_OF(X509)* presented = X509_STORE_CTX_get0_untrusted(check);
+  for (int i = 0; i < sk_X509_num(presented); ++i) {
+    X509* other = sk_X509_value(presented, i);
+    if (X509_check_issued(other, certificate) != X509_V_OK || !is_valid_now(other)) continue;
+    X509_free(std::exchange(*issuer, nullptr));
+    return 0;
+  }
+  return found;
+}
+
+// Without a key identifier, OpenSSL takes the first CA with the right name.
+int find_signing_issuer(X509** issuer, X509_STORE_CTX* check, X509* certificate) {
+  Owned<X509> signer;
+  if (X509_get0_authority_key_id(certificate) == nullptr)
+    signer = trusted_signer(check, certificate, /*least_namesakes=*/2);
+  if (!signer || !is_valid_now(signer.get()))
+    return find_trusted_issuer(issuer, check, certificate);
+  *issuer = signer.release();
+  return 1;
+}
+
+// OpenSSL takes a certificate with its CA's name and no key identifier for self-signed, and ends
+// the chain there. Its later checks run on the chain, so they include a CA that is appended now.
+bool append_signer(X509_STORE_CTX* check) {
+  const Owned<X509> signer = trusted_signer(check, X509_STORE_CTX_get0_cert(check));
+  return signer &&
+         X509_add_cert(X509_STORE_CTX_get0_chain(check), signer.get(), X509_ADD_FLAG_UP_REF) == 1;
+}
+
+// --- Usages and messages ------------------------------------------------------------------------
+
+// A certificate without extended key usages has them all.
+bool has_extended_usage(X509* certificate, bool of_caller) {
+  const std::uint32_t needed = of_caller ? XKU_SSL_CLIENT : XKU_SSL_SERVER;
+  return (X509_get_extended_key_usage(certificate) & (needed | XKU_ANYEKU)) != 0;
+}
+
+// Returns whether etcd would let the certificate serve this purpose. OpenSSL also takes one for a
+// CA because of its nsCertType, and etcd refuses critical extensions that it does not know.
+bool suits_etcd(X509_STORE_CTX* check, bool of_caller) {
+  constexpr int kCaByNsCertType = 5;
+  X509* certificate = X509_STORE_CTX_get_current_cert(check);
+  if (X509_STORE_CTX_get_error_depth(check) > 0 && X509_check_ca(certificate) == kCaByNsCertType)
+    return false;
+  const int type = X509_get_ext_by_NID(certificate, NID_netscape_cert_type, -1);
+  if (type >= 0 && X509_EXTENSION_get_critical(X509_get_ext(certificate, type)) != 0) return false;
+  return has_extended_usage(certificate, of_caller);
+}
+
+std::string subject_text(const X509& certificate) {
+  return "the certificate " + in_quotes(summary_of(certificate).common_name) + " ";
+}
+
+// Returns why a certificate is refused. `error` is one of X509_V_ERR_*.
+std::string problem_text(int error, const std::string& host) {
+  switch (error) {
+    case X509_V_ERR_CERT_HAS_EXPIRED:
+      return "has expired";
+    case X509_V_ERR_CERT_NOT_YET_VALID:
+      return "is not valid yet; check the clocks";
+    case X509_V_ERR_HOSTNAME_MISMATCH:
+    case X509_V_ERR_IP_ADDRESS_MISMATCH:
+      return "is for another host than " + host;
+    case X509_V_ERR_CERT_SIGNATURE_FAILURE:
+    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
+      return "is not signed by a trusted CA";
+    case X509_V_ERR_INVALID_PURPOSE:
+      return "has the wrong key usage: a client needs clientAuth, and a server both serverAuth and "
+             "clientAuth";
+    case X509_V_ERR_CA_KEY_TOO_SMALL:
+    case X509_V_ERR_EE_KEY_TOO_SMALL:
+      return "has a key that is too weak: RSA needs at least 2048 bits";
+    case X509_V_ERR_CA_MD_TOO_WEAK:
+      return "is signed with a hash that is too weak: use SHA-256";
+    case X509_V_ERR_CERT_REVOKED:
+      return "is revoked, or its CA is";
+    case X509_V_ERR_APPLICATION_VERIFICATION:
+      return "has none of the allowed names";
+    case X509_V_ERR_CERT_REJECTED:
+      return "is not a server certificate: it lacks the URI anchor://server/ID";
+    default:
+      return std::string("is invalid: ") + X509_verify_cert_error_string(error);
+  }
+}
+
+// Returns the cause of an error whose usual text would mislead; otherwise an empty text.
+std::string rare_problem_text(X509_STORE_CTX* check, X509* certificate, bool of_caller) {
+  const int error = X509_STORE_CTX_get_error(check);
+  const bool lacks_signer =
+      error == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT || error == X509_V_ERR_CERT_SIGNATURE_FAILURE;
+  if (const Owned<X509> signer = lacks_signer ? trusted_signer(check, certificate) : nullptr) {
+    if (!is_valid_now(signer.get()))
+      return "is signed by a CA that has expired or is not valid yet";
+    return "needs an authority key identifier, because its CA's name is also its own or that of "
+           "another CA";
+  }
+  if (error != X509_V_ERR_INVALID_PURPOSE || !has_extended_usage(certificate, of_caller)) return "";
+  const std::uint32_t needed = of_caller ? XKU_SSL_CLIENT : XKU_SSL_SERVER;
+  if ((X509_get_extended_key_usage(certificate) & needed) == 0)
+    return "has anyExtendedKeyUsage, which does not stand for serverAuth or clientAuth";
+  const std::uint32_t usable =
+      KU_DIGITAL_SIGNATURE | KU_KEY_AGREEMENT | (of_caller ? 0 : KU_KEY_ENCIPHERMENT);
+  if (X509_STORE_CTX_get_error_depth(check) == 0 && (X509_get_key_usage(certificate) & usable) == 0)
+    return "lacks digitalSignature in its key usage";
+  if ((X509_get_extension_flags(certificate) & EXFLAG_NSCERT) == 0) return "";
+  return "has an nsCertType that forbids this use: issue it without that extension";
+}
+
+}  // namespace
+
+void set_issuer_search(X509_STORE* store, bool as_etcd) {
+  X509_STORE_set_get_issuer(store, as_etcd ? find_signing_issuer : find_trusted_issuer);
+}
+
+bool excuse_as_etcd(X509_STORE_CTX* check, bool of_caller) {
+  const int error = X509_STORE_CTX_get_error(check);
+  // Whether an issuer may sign certificates is a check with other errors.
+  const bool excused =
+      error == X509_V_ERR_INVALID_PURPOSE
+          ? suits_etcd(check, of_caller)
+          : error == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT && append_signer(check);
+  if (excused) X509_STORE_CTX_set_error(check, X509_V_OK);
+  return excused;
+}
+
+std::string certificate_problem(const X509& certificate, int error) {
+  return subject_text(certificate) + problem_text(error, "");
+}
+
+std::string certificate_problem(X509_STORE_CTX* check, bool of_caller, const std::string& host) {
+  X509* certificate = X509_STORE_CTX_get_current_cert(check);
+  if (certificate == nullptr) certificate = X509_STORE_CTX_get0_cert(check);
+  const std::string rare = rare_problem_text(check, certificate, of_caller);
+  return subject_text(*certificate) +
+         (rare.empty() ? problem_text(X509_STORE_CTX_get_error(check), host) : rare);
+}
+
+}  // namespace anchor::io::openssl

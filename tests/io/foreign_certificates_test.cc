@@ -1,0 +1,213 @@
+// Certificates and revocation lists that other tools than anchorctl have made.
+
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <fstream>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "io/tls/revocation_lists.h"
+#include "io/tls/tls_engine.h"
+#include "tests/io/temporary_directory.h"
+
+namespace anchor::io::foreign_certificates_test {
+namespace {
+
+constexpr const char* kCurve = "ec -pkeyopt ec_paramgen_curve:P-256";
+constexpr const char* kNoKeyId = "authorityKeyIdentifier=none";
+
+struct Recipe {
+  std::string subject = "node";
+  std::string extension{};
+  std::string usages = "serverAuth,clientAuth";
+  std::string ca = "ca";
+  std::string host = "db";
+  std::string key = kCurve;
+  std::string options = "-days 9";
+};
+
+class ForeignCertificates : public testing::Test {
+ protected:
+  void openssl(const std::string& arguments) const {
+    const std::string line =
+        "cd '" + directory_.path_of(".") + "' && openssl " + arguments + " 2>errors";
+    EXPECT_EQ(std::system(line.c_str()), 0) << arguments << ": " << file("errors").text;
+  }
+  PemFile file(const std::string& name) const {
+    return read_pem_file(directory_.path_of(name)).value();
+  }
+
+  // All CAs have the subject "cluster".
+  std::string authority(const std::string& name, const std::string& extension = "",
+                        const std::string& key = kCurve) const {
+    std::ofstream(directory_.path_of("extensions")) << "basicConstraints=critical,CA:TRUE\n"
+                                                    << extension;
+    openssl("req -new -nodes -subj /CN=cluster -out request -keyout " + name + ".key -newkey " +
+            key);
+    openssl("x509 -req -in request -days 9 -extfile extensions -key " + name + ".key -out " + name);
+    return file(name).text;
+  }
+  CertifiedKey issue(const Recipe& recipe) const {
+    std::ofstream(directory_.path_of("extensions"))
+        << "subjectAltName=DNS:" << recipe.host << "\nextendedKeyUsage=" << recipe.usages << "\n"
+        << recipe.extension;
+    openssl("req -new -nodes -out request -keyout key -subj /CN=" + recipe.subject + " -newkey " +
+            recipe.key);
+    openssl("x509 -req -in request -extfile extensions -out issued -CA " + recipe.ca + " -CAkey " +
+            recipe.ca + ".key " + recipe.options);
+    return {file("issued"), file("key")};
+  }
+
+  // Connects two peers that have this certificate. Returns the first error; empty if there is none.
+  std::string problem(const CertifiedKey& own,
+                      const CertificateRules& rules = {.as_etcd = true}) const {
+    const auto context = TlsContext::create(own, {"cas", trusted_},
+                                            TlsContext::Expects::kHostCertificate, {}, rules);
+    if (!context) return context.error().message;
+    TlsEngine client(*context, "db");
+    TlsEngine server(*context);
+    std::string plain;
+    Result<void> done;
+    while (done && !client.output().empty()) {
+      done = server.receive(std::exchange(client.output(), {}), plain);
+      if (done) done = client.receive(std::exchange(server.output(), {}), plain);
+    }
+    if (!done) return done.error().message;
+    EXPECT_TRUE(server.established() && context->verify_own_certificate());
+    return "";
+  }
+
+  const TemporaryDirectory directory_;
+  std::string trusted_ = authority("ca");
+};
+
+// The kinds that only etcd accepts, each with a part of the message that refuses it otherwise.
+const std::vector<std::pair<Recipe, std::string>> kUnusual{
+    {{.extension = "keyUsage=keyEncipherment,dataEncipherment"}, "lacks digitalSignature"},
+    {{.extension = "nsCertType=server"}, "nsCertType"},
+    {{.usages = "anyExtendedKeyUsage"}, "anyExtendedKeyUsage"},
+    {{.subject = "cluster", .extension = kNoKeyId}, "authority key identifier"}};
+
+TEST_F(ForeignCertificates, UnusualKindsNeedEtcdsRules) {
+  EXPECT_EQ(problem(issue({}), {}), "");
+  for (const auto& [recipe, cause] : kUnusual) {
+    const CertifiedKey own = issue(recipe);
+    EXPECT_EQ(problem(own), "") << cause;
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, cause, problem(own, {}));
+  }
+}
+
+TEST_F(ForeignCertificates, SignatureDecidesAmongAuthoritiesOfOneName) {
+  trusted_ += authority("second");
+  std::string refusals;
+  for (const char* ca : {"ca", "second"}) {
+    const CertifiedKey own = issue({.extension = kNoKeyId, .ca = ca});
+    EXPECT_EQ(problem(own), "");
+    refusals += problem(own, {});
+  }
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "authority key identifier", refusals);
+}
+
+TEST_F(ForeignCertificates, UnusualKindsMustPassAllOtherChecks) {
+  authority("stranger");
+  trusted_ += authority("leaf", "basicConstraints=CA:FALSE");
+  trusted_ += authority("signless", "keyUsage=digitalSignature");
+  trusted_ += authority("limited", "nameConstraints=permitted;DNS:other");
+  trusted_ += authority("mailer", "extendedKeyUsage=emailProtection");
+  trusted_ += authority("weak", "", "rsa:1024");
+  struct Flaw {
+    std::string Recipe::* field;
+    const char* value;
+    const char* cause;
+  };
+  const std::vector<Flaw> flaws{{&Recipe::usages, "clientAuth", "wrong key usage"},
+                                {&Recipe::usages, "serverAuth", "wrong key usage"},
+                                {&Recipe::host, "other", "another host"},
+                                {&Recipe::options, "-days 0", "has expired"},
+                                {&Recipe::ca, "stranger", "not signed by a trusted CA"},
+                                {&Recipe::ca, "leaf", "invalid CA"},
+                                {&Recipe::ca, "signless", "invalid CA"},
+                                {&Recipe::ca, "weak", "too weak"},
+                                {&Recipe::ca, "limited", "subtree"},
+                                {&Recipe::ca, "mailer", "wrong key usage"},
+                                {&Recipe::options, "-days 9 -sha1", "too weak"},
+                                {&Recipe::key, "rsa:1024", "too small"}};
+  std::vector<std::pair<Recipe, std::string>> kinds = kUnusual;
+  kinds.emplace_back(Recipe{.extension = kNoKeyId}, "CAs of one name");
+  for (const auto& [recipe, kind] : kinds) {
+    SCOPED_TRACE(kind);
+    for (const Flaw& flaw : flaws) {
+      Recipe flawed = recipe;
+      flawed.*flaw.field = flaw.value;
+      EXPECT_PRED_FORMAT2(testing::IsSubstring, flaw.cause, problem(issue(flawed))) << flaw.value;
+    }
+    const CertifiedKey own = issue(recipe);
+    const std::string serial = certificates_in(own.certificate)->front().serial;
+    EXPECT_EQ(problem(own), "");
+    EXPECT_TRUE(problem(own, {.revoked_serials = {serial}, .as_etcd = true}).contains("revoked"));
+    EXPECT_TRUE(problem(own, {.names = {{"other"}}, .as_etcd = true}).contains("allowed names"));
+  }
+}
+
+TEST_F(ForeignCertificates, NsCertTypeMakesNoAuthorityAndMustNotBeCritical) {
+  EXPECT_TRUE(problem(issue({.extension = "nsCertType=critical,server"})).contains("nsCertType"));
+  authority("mailer");
+  std::ofstream(directory_.path_of("extensions")) << "nsCertType=emailCA";
+  openssl("x509 -req -in request -days 9 -extfile extensions -key mailer.key -out mailer");
+  trusted_ = file("mailer").text;
+  EXPECT_TRUE(problem(issue({.ca = "mailer"})).contains("nsCertType"));
+}
+
+class RevocationFiles : public ForeignCertificates {
+ protected:
+  std::string list_of(const std::string& serial, const std::string& form) const {
+    std::ofstream(directory_.path_of("index"))
+        << "R\t400101000000Z\t200101000000Z\t" << serial << "\tunknown\t/CN=a\n";
+    std::ofstream(directory_.path_of("options")) << "[ca]\ndefault_ca=own\n[own]\ndatabase=index\n";
+    openssl("ca -config options -cert ca -keyfile ca.key -md sha256 -crldays 9 -gencrl -out made");
+    openssl("crl -in made -out list -outform " + form);
+    return file("list").text;
+  }
+  static std::string with_line_ends(const std::string& text, const std::string& end) {
+    std::string changed;
+    for (const char c : text) changed += c == '\n' ? end : std::string(1, c);
+    return changed;
+  }
+
+  const std::string pem_ = list_of("11", "pem");
+  const std::string der_ = list_of("22", "der");
+};
+
+TEST_F(RevocationFiles, EveryListCountsInAnyOrderAndLayout) {
+  const std::string other = list_of("33", "pem");
+  for (const std::string& first : {pem_, der_}) {
+    for (const std::string& second :
+         {other, list_of("33", "der"), "\xEF\xBB\xBF" + with_line_ends(other, "\r\n"),
+          "  " + with_line_ends(other, "\n  "), with_line_ends(other, " ")}) {
+      for (const std::string& text : {first + second, second + first}) {
+        const Revocations read = revocations_in({"lists", text}).value();
+        EXPECT_EQ(read.serials.size(), 2U) << text;
+        EXPECT_TRUE(read.skipped.empty()) << text;
+      }
+    }
+  }
+}
+
+TEST_F(RevocationFiles, OtherPartsBesidePemAreReported) {
+  const Revocations read =
+      revocations_in({"lists", "\n# two\n# lines\n" + pem_ + der_.substr(0, 50)}).value();
+  EXPECT_EQ(read.serials.size(), 1U);
+  ASSERT_EQ(read.skipped.size(), 2U);
+  EXPECT_EQ(read.skipped[0], "lines 2 to 3");
+}
+
+TEST_F(RevocationFiles, IncompleteFileIsRefused) {
+  for (const std::string& text :
+       {pem_ + pem_.substr(0, 100), der_ + der_.substr(0, 50), trusted_, std::string("\n")})
+    EXPECT_FALSE(revocations_in({"lists", text})) << text;
+}
+
+}  // namespace
+}  // namespace anchor::io::foreign_certificates_test
