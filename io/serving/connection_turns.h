@@ -17,6 +17,9 @@ namespace anchor::io {
 // Connections are served as they come, until the time for that is up. The others wait for a round,
 // in which they get short slices. Clients share the rounds by the cost of their slices.
 //
+// TLS handshakes wait apart, and together get half of the rounds. As clients of their own,
+// thousands of new addresses would leave those that are connected almost nothing.
+//
 // The cost is processor time. Elapsed time would include pauses of the thread, as under a CPU
 // quota. A connection that met one would wait until each of the others had been served for as long.
 class ConnectionTurns {
@@ -36,14 +39,19 @@ class ConnectionTurns {
   void wait(const Sender& connection, Duration expected) {
     waiting_.push(connection, cost_of(expected), {connection, expected});
   }
-  bool empty() const { return waiting_.empty(); }
+  void wait_for_handshake(const Sender& connection) {
+    // With equal costs, a handshake's later messages are not overtaken by all new handshakes.
+    constexpr Duration kUsual = 1ms;
+    handshakes_.push(connection, cost_of(kUsual), {connection, kUsual});
+  }
+  bool empty() const { return waiting_.empty() && handshakes_.empty(); }
 
   // `used` is the processor time that the thread has used so far.
   void begin_round(Instant now, Duration used) {
     slice_begun_ = now;
     used_before_slice_ = used;
     round_ends_ = now + (is_contested_ ? time_ / 4 : time_);
-    if (waiting_.client_count() > 1) shared_until_ = now + 1s;
+    if (waiting_.client_count() + handshakes_.client_count() > 1) shared_until_ = now + 1s;
     round_bytes_ = 0;
   }
   // Returns the next connection; nullopt if the round is over. A round has at least one slice.
@@ -53,7 +61,9 @@ class ConnectionTurns {
     is_contested_ = is_over && !empty() && slice_begun_ < shared_until_;
     if (empty() || is_over || round_bytes_ >= bytes_) return std::nullopt;
     until_ = slice_begun_ + time_ / kSlices;
-    served_ = waiting_.pop();
+    if (waiting_.empty() || handshakes_.empty()) owed_to_handshakes_ = {};
+    serves_handshake_ = waiting_.empty() || owed_to_handshakes_ > Duration();
+    served_ = served_queue().pop();
     return served_.sender.connection;
   }
   // Returns the cost of the slice.
@@ -63,9 +73,10 @@ class ConnectionTurns {
     // Where processor time is counted in ticks, a slice has none or too much of it.
     const Duration took = ran == Duration() ? elapsed : std::min(ran, elapsed);
     round_bytes_ += bytes;
+    owed_to_handshakes_ += serves_handshake_ ? -took : took;
     // Or a client could make each costly request on a new connection.
     if (took > served_.expected)
-      waiting_.charge(served_.sender.client, cost_of(took - served_.expected));
+      served_queue().charge(served_.sender.client, cost_of(took - served_.expected));
     return took;
   }
 
@@ -82,6 +93,8 @@ class ConnectionTurns {
     return static_cast<std::uint64_t>(std::chrono::nanoseconds(time).count());
   }
 
+  FairQueue<Waiting>& served_queue() { return serves_handshake_ ? handshakes_ : waiting_; }
+
   const Duration time_;
   const std::size_t bytes_;
   std::optional<Instant> until_;
@@ -91,7 +104,11 @@ class ConnectionTurns {
   bool is_contested_ = false;
   Instant shared_until_{};
   FairQueue<Waiting> waiting_;
+  FairQueue<Waiting> handshakes_;
+  // How much less time the handshakes have had than the others, since both began to wait.
+  Duration owed_to_handshakes_{};
   Waiting served_;
+  bool serves_handshake_ = false;
   Instant slice_begun_{};
   Duration used_before_slice_{};
   Instant round_ends_{};

@@ -372,7 +372,12 @@ bool HttpServer::defers_request(std::uint64_t connection) {
 
 void HttpServer::await_turn(Connection& connection) {
   if (connection.closing || std::exchange(connection.awaits_turn, true)) return;
-  turns_.wait({connection.peer.client, connection.id}, connection.last_slice);
+  const Sender sender{connection.peer.client, connection.id};
+  if (connection.may_be_in_handshake() && connection.peer.entrance.port != HttpPort::kMetrics) {
+    turns_.wait_for_handshake(sender);
+  } else {
+    turns_.wait(sender, connection.last_slice);
+  }
   uv_idle_start(&more_turns_, [](uv_idle_t*) {});
 }
 

@@ -76,6 +76,11 @@ class ProtocolStack {
   bool awaits_handshake() const {
     return tls ? !tls->established() : !received_any_ && !allows_plain();
   }
+  // Also returns true before the first byte on a port where TLS is optional.
+  bool may_be_in_handshake() const {
+    return awaits_handshake() ||
+           (!received_any_ && shared_.tls.context && !peer.entrance.never_tls);
+  }
   bool reads() const { return grpc ? grpc->reads() : http.reads(); }
   bool part_due() const { return grpc ? grpc->part_due() : http.part_due(); }
   bool broken() const { return turned_away_ || (grpc ? grpc->broken() : http.broken()); }

@@ -68,6 +68,34 @@ TEST(ConnectionTurns, NewConnectionsDoNotStarveOlderOneOfTheirClient) {
   EXPECT_LT(opened, 5000U);
 }
 
+TEST(ConnectionTurns, HandshakesOfAllAddressesGetHalfOfRound) {
+  for (const std::uint64_t connected : {1, 500}) {
+    ConnectionTurns turns(100ms, 1000);
+    for (std::uint64_t id = 1000; id < 4000; ++id) turns.wait_for_handshake({id, id});
+    for (std::uint64_t id = 0; id < connected; ++id) turns.wait({id, id}, 100us);
+    Duration used{};
+    Duration handshakes{};
+    for (turns.begin_round({}, {}); const auto id = turns.begin_slice();) {
+      used += *id < connected ? 100us : 2000us;
+      const Duration took = turns.end_slice(Instant(used), used, 0);
+      if (*id < connected) turns.wait({*id, *id}, took);
+      if (*id >= connected) handshakes += took;
+    }
+    EXPECT_GT(handshakes, 45ms);
+    EXPECT_LT(handshakes, 55ms);
+  }
+}
+
+TEST(ConnectionTurns, HandshakesOfOneAddressDoNotDelayAnother) {
+  ConnectionTurns turns(100ms, 1000);
+  for (std::uint64_t id = 1; id < 1000; ++id) turns.wait_for_handshake({1, id});
+  turns.wait_for_handshake({2, 0});
+  turns.begin_round({}, {});
+  EXPECT_EQ(turns.begin_slice(), 1U);
+  turns.end_slice(Instant(1ms), 1ms, 0);
+  EXPECT_EQ(turns.begin_slice(), 0U);
+}
+
 Duration cost_of_slice(Duration elapsed, Duration processor_time) {
   ConnectionTurns turns(10ms, 1000);
   turns.wait({1, 0}, {});
