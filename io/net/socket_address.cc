@@ -1,6 +1,7 @@
 #include "io/net/socket_address.h"
 
 #include <netinet/in.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -20,6 +21,19 @@ const sockaddr_in6& as_ipv6(const sockaddr_storage& address) {
 std::uint16_t port_of(const sockaddr_storage& address) {
   return ntohs(address.ss_family == AF_INET6 ? as_ipv6(address).sin6_port
                                              : as_ipv4(address).sin_port);
+}
+
+// Turns an address such as ::ffff:10.0.0.1 into that of IPv4, and returns any other unchanged.
+sockaddr_storage unmapped(const sockaddr_storage& address) {
+  const in6_addr& host = as_ipv6(address).sin6_addr;
+  if (address.ss_family != AF_INET6 || !IN6_IS_ADDR_V4MAPPED(&host)) return address;
+  sockaddr_in ipv4{};
+  ipv4.sin_family = AF_INET;
+  ipv4.sin_port = as_ipv6(address).sin6_port;
+  ipv4.sin_addr.s_addr = host.s6_addr32[3];
+  sockaddr_storage result{};
+  std::memcpy(&result, &ipv4, sizeof(ipv4));
+  return result;
 }
 
 }  // namespace
@@ -58,6 +72,12 @@ std::optional<sockaddr_storage> numeric_address(const HostPort& address) {
   return std::nullopt;
 }
 
+bool supports_ipv6() {
+  const int socket = ::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (socket >= 0) ::close(socket);
+  return socket >= 0;
+}
+
 socklen_t size_of(const sockaddr_storage& address) {
   return address.ss_family == AF_INET6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in);
 }
@@ -90,7 +110,7 @@ std::string peer_address(const uv_tcp_t& tcp) {
   if (uv_tcp_getpeername(&tcp, reinterpret_cast<sockaddr*>(&address), &size) != 0) {
     return "a closed connection";
   }
-  return address.ss_family == AF_UNIX ? "unix-socket" : to_text(address);
+  return address.ss_family == AF_UNIX ? "unix-socket" : to_text(unmapped(address));
 }
 
 }  // namespace anchor::io

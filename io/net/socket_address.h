@@ -20,6 +20,9 @@ Result<std::vector<sockaddr_storage>> resolve_all_now(uv_loop_t* loop, const Hos
 // Returns the address if the host is an IP address; nullopt if it is a name, which needs a lookup.
 std::optional<sockaddr_storage> numeric_address(const HostPort& address);
 
+// Returns whether this process can open sockets for IPv6.
+bool supports_ipv6();
+
 // Returns the size to pass to calls that take an address and its size.
 socklen_t size_of(const sockaddr_storage& address);
 
@@ -32,6 +35,7 @@ std::uint16_t local_port(int socket);
 std::string to_text(const sockaddr_storage& address);
 
 // Returns such a text for the other side of a connection, or says that the connection is closed.
+// A client with IPv4 has the same text on a socket for both families.
 std::string peer_address(const uv_tcp_t& tcp);
 
 }  // namespace anchor::io

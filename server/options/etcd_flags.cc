@@ -4,7 +4,13 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
+#include <cmath>
+#include <map>
+#include <set>
+#include <span>
 #include <utility>
+#include <vector>
 
 #include "core/base/text.h"
 #include "server/options/option_table.h"
@@ -99,6 +105,10 @@ Result<void> read_etcd_variables(const Environment& environment, EtcdFlags& flag
     if (has_own_variable(name) && !text.empty()) {
       if (auto set = set_own_option(flags, name, {text, variable, "environment " + variable}); !set)
         return set;
+    } else if (name == "enable-v2") {
+      // etcd 3.6 refuses the flag, but ignores the variable.
+      if (switch_text(text).value_or("") != "false")
+        flags.notes.push_back(variable + " has no effect: anchor serves only etcd's v3 API");
     } else if (flag == nullptr) {
       flags.notes.push_back(variable + " in the environment is not a flag of etcd");
     } else if (auto set = set_etcd_flag(flags, *flag, {text, variable, "environment " + variable});
@@ -159,6 +169,61 @@ Result<std::string> yaml_text(const YAML::Node& node) {
   return list;
 }
 
+// Returns a whole number of YAML, such as 8_000 or 8e+03, in plain digits. Other values, and those
+// of flags that are not numbers, stay as they are.
+std::string in_plain_digits(const EtcdFlag& flag, const std::string& text) {
+  constexpr std::array<std::string_view, 7> kNumbers{"quota-backend-bytes",
+                                                     "max-request-bytes",
+                                                     "max-txn-ops",
+                                                     "heartbeat-interval",
+                                                     "election-timeout",
+                                                     "auth-token-ttl",
+                                                     "watch-progress-notify-interval"};
+  if (std::ranges::count(kNumbers, flag.name) == 0) return text;
+  std::string digits = text;
+  std::erase(digits, '_');
+  constexpr double kExactBelow = 0x1p53;
+  double number = 0;
+  const char* const end = digits.data() + digits.size();
+  const auto [stop, error] = std::from_chars(digits.data(), end, number);
+  const bool is_whole = error == std::errc() && stop == end && std::abs(number) < kExactBelow &&
+                        std::trunc(number) == number;
+  return is_whole ? std::to_string(static_cast<std::int64_t>(number)) : text;
+}
+
+bool is_merge_key(const YAML::Node& key) {
+  return key.IsScalar() && key.Scalar() == "<<";
+}
+
+// Appends the map, and then those that it includes with "<<", which yaml-cpp leaves to its user. A
+// key counts in the first map that has it. Returns false if one is not a map, if there are too
+// many, or if a key stands above a "<<" that also has it: parsers differ in which one counts.
+bool add_with_merged(const YAML::Node& map, std::vector<YAML::Node>& maps) {
+  constexpr std::size_t kMostMaps = 32;
+  if (!map.IsMap() || maps.size() == kMostMaps) return false;
+  maps.push_back(map);
+  const std::size_t first_merged = maps.size();
+  std::set<std::string> above;
+  for (const auto& entry : map) {
+    if (!is_merge_key(entry.first)) {
+      above.insert(entry.first.Scalar());
+      continue;
+    }
+    if (maps.size() > first_merged) return false;
+    const auto merged = entry.second.IsSequence() ? entry.second.as<std::vector<YAML::Node>>()
+                                                  : std::vector<YAML::Node>{entry.second};
+    for (const YAML::Node& each : merged) {
+      if (!add_with_merged(each, maps)) return false;
+    }
+    for (const YAML::Node& each : std::span(maps).subspan(first_merged)) {
+      for (const auto& other : each) {
+        if (above.contains(other.first.Scalar())) return false;
+      }
+    }
+  }
+  return true;
+}
+
 // The keys of a section have shorter names than their flags.
 std::string flag_of_key(const std::string& section, const std::string& key) {
   if (section.empty()) return key;
@@ -168,32 +233,75 @@ std::string flag_of_key(const std::string& section, const std::string& key) {
   return key == "crl-file" && side.empty() ? "client-" + key : side + key;
 }
 
-Result<void> read_yaml_section(const YAML::Node& map, const std::string& section,
-                               const std::string& path, EtcdFlags& flags) {
-  if (map.IsNull()) return {};
-  if (!map.IsMap())
-    return failure(path + ": " + (section.empty() ? "the file" : section) +
-                   " is not a map of keys to values");
-  for (const auto& entry : map) {
-    const std::string key = entry.first.IsScalar() ? entry.first.Scalar() : "";
-    const std::string place = path + ": line " + std::to_string(entry.first.Mark().line + 1) + ": ";
-    Result<void> read;
-    const EtcdFlag* flag = find_etcd_flag(flag_of_key(section, key));
-    if (section.empty() && (key == "client-transport-security" ||
-                            key == "peer-transport-security" || key == "socket-options")) {
-      read = read_yaml_section(entry.second, key, path, flags);
-    } else if (flag == nullptr || flag->name == "config-file") {
-      // etcd would skip the key, but it may be a misspelt one that protects something.
-      return failure(place + in_quotes(key) + " is not a key of etcd that anchor knows");
-    } else if (const auto text = yaml_text(entry.second)) {
-      read = set_etcd_flag(flags, *flag, {*text, place + key, "file " + path});
-    } else {
-      return failure(place + key + ": " + text.error().message);
+class YamlReader {
+ public:
+  YamlReader(const std::string& path, EtcdFlags& flags) : path_(path), flags_(flags) {}
+
+  // etcd would skip an unknown key, but it may be a misspelt one that protects something. So such a
+  // key may only hold a map that is used elsewhere.
+  Result<void> run(const YAML::Node& keys) && {
+    if (auto read = read_section(keys, ""); !read) return read;
+    for (const Unknown& unknown : unknown_) {
+      const auto is_it = [&](const YAML::Node& used) { return used.is(unknown.value); };
+      if (!unknown.defines || std::ranges::none_of(used_, is_it))
+        return failure(unknown.name + " is not a key of etcd that anchor knows");
+      flags_.notes.push_back(unknown.name +
+                             " is not a key of etcd, and counts only where it is merged");
     }
-    if (!read) return read;
+    return {};
   }
-  return {};
-}
+
+ private:
+  struct Unknown {
+    std::string name;
+    YAML::Node value;
+    bool defines;  // the value is written there, and is not an alias
+  };
+
+  Result<void> read_section(const YAML::Node& map, const std::string& section) {
+    if (map.IsNull()) return {};
+    const std::string name = path_ + ": " + (section.empty() ? "the file" : section);
+    if (!map.IsMap()) return failure(name + " is not a map of keys to values");
+    std::vector<YAML::Node> maps;
+    if (!add_with_merged(map, maps))
+      return failure(name +
+                     ": '<<' must merge fewer than 32 maps, once, and stand above the keys that "
+                     "replace theirs");
+    std::map<std::string, const YAML::Node*> first_maps;  // by key
+    for (const YAML::Node& each : maps) {
+      used_.push_back(each);
+      for (const auto& entry : each) {
+        const bool counts = first_maps.emplace(entry.first.Scalar(), &each).first->second == &each;
+        if (!counts || is_merge_key(entry.first)) continue;
+        if (auto read = read_entry(entry.first, entry.second, section); !read) return read;
+      }
+    }
+    return {};
+  }
+
+  Result<void> read_entry(const YAML::Node& name, const YAML::Node& value,
+                          const std::string& section) {
+    const std::string& key = name.Scalar();
+    if (section.empty() && (key == "client-transport-security" ||
+                            key == "peer-transport-security" || key == "socket-options"))
+      return read_section(value, key);
+    const std::string place = path_ + ": line " + std::to_string(name.Mark().line + 1) + ": ";
+    const EtcdFlag* flag = find_etcd_flag(flag_of_key(section, key));
+    if (flag == nullptr || flag->name == "config-file") {
+      unknown_.push_back({place + in_quotes(key), value, value.Mark().pos > name.Mark().pos});
+      return {};
+    }
+    const auto text = yaml_text(value);
+    if (!text) return failure(place + key + ": " + text.error().message);
+    return set_etcd_flag(flags_, *flag,
+                         {in_plain_digits(*flag, *text), place + key, "file " + path_});
+  }
+
+  const std::string& path_;
+  EtcdFlags& flags_;
+  std::vector<YAML::Node> used_;
+  std::vector<Unknown> unknown_;
+};
 
 }  // namespace
 
@@ -205,7 +313,7 @@ Result<void> read_etcd_yaml(const std::string& text, const std::string& path, Et
     const YAML::Node keys = YAML::Load(lines);
     // With the defaults, the server would create a cluster.
     if (keys.IsNull()) return failure(path + ": the file has no keys");
-    return read_yaml_section(keys, "", path, flags);
+    return YamlReader(path, flags).run(keys);
   } catch (const YAML::Exception& error) {
     return failure(path + ": line " + std::to_string(error.mark.line + 1) + ": " + error.msg);
   }

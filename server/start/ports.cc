@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "io/loop/loop_handles.h"
+#include "io/net/socket_address.h"
 #include "io/net/tcp_listener.h"
 #include "io/net/unix_socket.h"
 
@@ -21,6 +22,18 @@ bool ports_collide(const ListenPort& a, const ListenPort& b) {
   };
   return a.address.port != 0 && a.address.port == b.address.port &&
          (covers(a.address.host, b.address.host) || covers(b.address.host, a.address.host));
+}
+
+// For etcd, 0.0.0.0 and :: both mean all addresses of the families that the machine has. A wildcard
+// stays as it is written if another address has its port, because the two could then collide.
+void widen_wildcards(std::vector<ListenPort>& ports) {
+  for (ListenPort& port : ports) {
+    const auto shares_port = [&port](const ListenPort& other) {
+      return &other != &port && port.address.port != 0 && other.address.port == port.address.port;
+    };
+    if (io::is_wildcard(port.address.host) && std::ranges::none_of(ports, shares_port))
+      port.address.host = io::supports_ipv6() ? "::" : "0.0.0.0";
+  }
 }
 
 Result<void> check_listen_port(uv_loop_t* loop, const ListenPort& port, const std::string& dir) {
@@ -60,6 +73,7 @@ std::vector<ListenPort> ports_of(const Options& options) {
     add({"--etcd-port", {options.http_listen, options.etcd_port}, {{kBesideUsual}}});
   for (const io::Url& url : options.listen_metrics_urls)
     add({"--listen-metrics-urls", url.address, {{kMetrics, !url.tls}}, false, url.socket_path});
+  if (options.as_etcd) widen_wildcards(ports);
   return ports;
 }
 

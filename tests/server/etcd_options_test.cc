@@ -4,9 +4,11 @@
 #include <string>
 #include <vector>
 
+#include "io/net/socket_address.h"
 #include "server/etcd/service/auto_compaction.h"
 #include "server/options/option_table.h"
 #include "server/options/options.h"
+#include "server/start/ports.h"
 #include "tests/io/temporary_directory.h"
 
 namespace anchor::server::etcd_options_test {
@@ -236,6 +238,49 @@ TEST(EtcdOptions, CompactionIsInHoursOrRevisions) {
   EXPECT_EQ(parse({"--auto-compaction-retention=2", "--auto-compaction-mode=revision"})
                 ->etcd_limits.compaction_revisions,
             2U);
+}
+
+TEST(EtcdOptions, WildcardCoversBothFamiliesUnlessItsPortIsShared) {
+  const auto host_of = [](const std::string& urls) {
+    return ports_of(parse({"--listen-peer-urls=" + urls}).value()).front().address.host;
+  };
+  EXPECT_EQ(host_of("http://0.0.0.0:1"), io::supports_ipv6() ? "::" : "0.0.0.0");
+  EXPECT_EQ(host_of("http://0.0.0.0:1,http://[::1]:1"), "0.0.0.0");
+  Options own;
+  own.listen = "0.0.0.0";
+  EXPECT_EQ(ports_of(own).front().address.host, "0.0.0.0");
+}
+
+TEST(EtcdOptions, VariableForApiV2OnlyGivesNote) {
+  EXPECT_TRUE(parse({}, {{"ETCD_ENABLE_V2", "true"}}).value().notes.at(0).contains("no effect"));
+}
+
+TEST(EtcdOptions, FileMayWriteNumbersAsYamlDoes) {
+  for (const std::string number : {"2_000", "2e+03", "2000.0"}) {
+    const Options options =
+        parse_file("data-dir: " + number + "\nelection-timeout: " + number).value();
+    EXPECT_EQ(options.election_timeout, 2s);
+    EXPECT_EQ(options.dir, number);
+  }
+  for (const std::string number : {"2000.5", "nan", "1e300", "_"})
+    EXPECT_FALSE(parse_file("election-timeout: " + number)) << number;
+}
+
+TEST(EtcdOptions, FileMayMergeMaps) {
+  const Options options = parse_file(R"(
+common: &files {cert-file: c, key-file: k}
+listen-client-urls: https://a:1
+client-transport-security:
+  <<: [*files, {cert-file: later, trusted-ca-file: ca}]
+  key-file: own
+)")
+                              .value();
+  EXPECT_EQ((Words{options.tls.cert, options.tls.key, options.tls.client_ca}),
+            (Words{"c", "own", "ca"}));
+  for (const char* text :
+       {"&loop {<<: *loop}", "<<: text", "name: a\n<<: {name: b}", "<<: {name: a}\n<<: {name: b}",
+        "unused: {name: a}", "client-transport-security: &a {key-file: k}\npeer-security: *a"})
+    EXPECT_FALSE(parse_file(text)) << text;
 }
 
 TEST(EtcdOptions, FileReplacesFlags) {
