@@ -211,9 +211,12 @@ void Server::tick() {
 }
 
 void Server::reload() {
+  log_.reopen_files();
   const bool has_token = node_ && install_root_token(options_.dir, *node_, log_);
   if (options_.tls.has_certificates()) return tls_.reload(true);
   if (has_token) return;
+  if (!options_.log_files.empty())
+    return log_.info("received SIGHUP: opening the log files again; other options need a restart");
   log_.warn("received SIGHUP: nothing was reloaded; restart this server to apply new options");
 }
 

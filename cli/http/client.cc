@@ -178,8 +178,7 @@ std::optional<Reply> Client::try_all(const HttpRequestOut& request, Tries& tries
     if (options_.stretches)
       tries.stretch(link.travel + static_cast<int>(i + 1) * kRoundTrips * link.round_trip);
     // This request may have no time left for the others, so the next one begins with them.
-    if (i == 0 && !answer && !request.stop.stop_requested())
-      std::ranges::rotate(endpoints_, endpoints_.begin() + 1);
+    if (i == 0 && !answer && !request.stop.stop_requested()) prefer_next_endpoint();
     tries.awaits_lookup |= !answer && answer.error().awaits_lookup;
     tries.unresolved |= !answer && answer.error().unresolved;
     Verdict verdict = judge(endpoint, request, std::move(answer));
@@ -250,6 +249,10 @@ std::function<bool()> Client::share_check(const std::string& endpoint,
     if (probes) granted += share;
     return true;
   };
+}
+
+void Client::prefer_next_endpoint() {
+  std::ranges::rotate(endpoints_, endpoints_.begin() + 1);
 }
 
 void Client::move_to_front(const std::string& endpoint) {

@@ -63,6 +63,9 @@ class Client {
   // in case the first one fails.
   void learn_endpoints(Duration longest);
 
+  // Makes the next request begin with another endpoint, if there is one.
+  void prefer_next_endpoint();
+
   // Sends one request to one endpoint and returns the reply, whatever its status. Thread-safe.
   std::expected<HttpReplyIn, NoReply> ask(const std::string& endpoint,
                                           const HttpRequestOut& request,

@@ -1,6 +1,7 @@
 #include "cli/http/resuming_watch.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "cli/http/event_stream.h"
@@ -43,6 +44,12 @@ class WatchPlace {
   std::uint64_t seen_ = 0;     // the most events of it on any connection
 };
 
+bool says_stale(const StreamEvent& event) {
+  if (event.type != "progress") return false;
+  const Json data = Json::parse(event.data, nullptr, /*allow_exceptions=*/false);
+  return data.contains("stale") && data["stale"] == true;
+}
+
 // Reports when the connection is lost and when it is restored, once each. The pause between
 // attempts doubles each time, up to 2 s.
 class WatchLink {
@@ -63,11 +70,26 @@ class WatchLink {
     pause_for(pause_, query_.stop);
     pause_ = std::min<Duration>(2 * pause_, 2s);
   }
+  // Call for each event. Returns whether to leave the server, because it may be cut off from the
+  // others. Without a quorum all servers are, so changes keep a distance, and only the first is
+  // reported.
+  bool leaves_after(const StreamEvent& event) {
+    const bool is_stale = says_stale(event);
+    const auto now = std::chrono::steady_clock::now();
+    if (!is_stale) seeks_ = false;
+    if (!is_stale || now < stays_until_) return false;
+    stays_until_ = now + 5s;
+    if (!std::exchange(seeks_, true) && query_.note)
+      query_.note("the server is cut off or lags behind; connecting again");
+    return true;
+  }
 
  private:
   const WatchQuery& query_;
   bool begun_ = false;
   bool lost_ = false;
+  bool seeks_ = false;  // a server with current data
+  std::chrono::steady_clock::time_point stays_until_;
   Duration pause_ = kPauseBeforeRetry;
 };
 
@@ -106,11 +128,13 @@ std::expected<void, Failure> follow_changes(Client& client, const WatchQuery& qu
   WatchLink link(query);
   while (!query.stop.stop_requested()) {
     WatchGoesOn goes_on = true;
+    bool leaves = false;
     place.begin();
     EventStream stream([&](const StreamEvent& event) {
       if (query.stop.stop_requested()) return false;
       goes_on = take_event(event, place, take);
-      return goes_on.value_or(false);
+      leaves = link.leaves_after(event);
+      return goes_on.value_or(false) && !leaves;
     });
     const auto feed = [&](std::string_view bytes) {
       link.heard();
@@ -129,7 +153,7 @@ std::expected<void, Failure> follow_changes(Client& client, const WatchQuery& qu
       break;
     if (!reply && !(link.begun() && is_outage(reply.error())))
       return std::unexpected(reply.error());
-    link.wait(place.next());
+    leaves ? client.prefer_next_endpoint() : link.wait(place.next());
   }
   return {};
 }

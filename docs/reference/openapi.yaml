@@ -3163,6 +3163,9 @@ components:
           required: [revision]
           properties:
             revision: {$ref: '#/components/schemas/Number'}
+            stale:
+              description: Present if the server's data may be more than five seconds old.
+              type: boolean
     ResyncEvent:
       type: object
       required: [id, event, data]

@@ -8,17 +8,22 @@ void AuditLog::authenticated(const Who& who, std::uint64_t credential, std::stri
             fields_of(logins_, who).add("credential", credential));
 }
 
-void AuditLog::refused(const Who& who, const ApiError& error) {
+void AuditLog::refused(const Who& who, const ApiError& error, const std::string& without_keys) {
   Subject& subject = error.status == 429 ? lockouts_ : refusals_;
   if (!subject.limit.admits(now_)) return;
-  log_.warn("refused a request: " + error.message, fields_of(subject, who).add("code", error.code));
+  const std::string start = "refused a request: ";
+  Fields fields = fields_of(subject, who).add("code", error.code);
+  if (!without_keys.empty()) fields.set_event_message(start + without_keys);
+  log_.warn(start + error.message, fields);
 }
 
-void AuditLog::administers(const Who& who, const std::string& what, bool by_any_user) {
+void AuditLog::administers(const Who& who, const AuditText& what, bool by_any_user) {
   Subject& subject = by_any_user ? own_requests_ : requests_;
   if (!subject.limit.admits(now_)) return;
-  log_.info(std::string(who.user.empty() ? "an anonymous client" : who.user) + " requests " + what,
-            fields_of(subject, who));
+  const std::string start =
+      std::string(who.user.empty() ? "an anonymous client" : who.user) + " requests ";
+  log_.info(start + what.for_log,
+            fields_of(subject, who).set_event_message(start + what.for_events));
 }
 
 void AuditLog::limit_reached(const std::string& text, std::uint64_t connection) {

@@ -10,6 +10,12 @@
 
 namespace anchor::server {
 
+// The description of an administrative request.
+struct AuditText {
+  std::string for_log;
+  std::string for_events;  // names no key, since users without rights to keys may read events
+};
+
 // Logs who has logged in, was refused, or administers the cluster. Each kind of line has its own
 // rate limit, so that a flood of refusals cannot hide an administrator's request.
 class AuditLog {
@@ -24,9 +30,10 @@ class AuditLog {
 
   // Call when credentials were accepted. Logs a credential once in five minutes.
   void authenticated(const Who& who, std::uint64_t credential, std::string_view kind);
-  void refused(const Who& who, const ApiError& error);
+  // `without_keys` is the error's message for the events, if it names keys.
+  void refused(const Who& who, const ApiError& error, const std::string& without_keys = "");
   // `by_any_user`: the request needs no right.
-  void administers(const Who& who, const std::string& what, bool by_any_user);
+  void administers(const Who& who, const AuditText& what, bool by_any_user);
   // Logs that clients have reached a limit, without being refused. `connection` may be zero.
   void limit_reached(const std::string& text, std::uint64_t connection = 0);
   // Logs how many lines were left out. Call in each turn of the loop.

@@ -104,10 +104,11 @@ void append_event(std::string& text, const Watches::Event& event, bool previous)
   text.append("\n\n");
 }
 
-void append_progress(std::string& text, kv::Revision revision, kv::Revision position) {
+void append_progress(std::string& text, kv::Revision revision, kv::Revision position, bool stale) {
   append_id(text, position);
   text.append("event: progress\ndata: {");
   append_number(text, "revision", revision.value());
+  if (stale) text.append(R"(,"stale":true)");
   text.append("}\n\n");
 }
 

@@ -40,8 +40,10 @@ void append_position(std::string& text, kv::Revision revision);
 // id: a client that reconnects with it has seen the whole revision.
 void append_event(std::string& text, const Watches::Event& event, bool previous);
 // Appends that all changes up to `revision` were shown. `position` is the event's id: the same
-// revision, or a later one if the watch starts in the future.
-void append_progress(std::string& text, kv::Revision revision, kv::Revision position);
+// revision, or a later one if the watch starts in the future. `stale`: other servers may be far
+// ahead.
+void append_progress(std::string& text, kv::Revision revision, kv::Revision position,
+                     bool stale = false);
 // Appends that the watch ends, because changes that it needs were compacted. The client reads the
 // state, and watches from there. The id is the store's revision: otherwise an EventSource, which
 // reconnects by itself, would request the compacted changes again and again.

@@ -88,7 +88,7 @@ class WatchStreams::Stream final : private WatchPump::Reader {
   // change.
   void append_heartbeat(kv::Revision revision, std::string& part) {
     position_ = std::max(position_, revision);
-    if (progress_) return append_progress(part, revision, position_);
+    if (progress_) return append_progress(part, revision, position_, owner_.is_stale_);
     part.append(":\n");
     append_position(part, position_);
   }

@@ -2,8 +2,10 @@
 
 #include <uv.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,6 +22,8 @@ class WatchStreams {
  public:
   // Maximum time without output on a stream: after that, it sends a heartbeat.
   static constexpr Duration kHeartbeatInterval = 10s;
+  // Progress events say if the data may be older than this, so that clients can change servers.
+  static constexpr Duration kStaleAge = 5s;
 
   // `pump` must outlive this object, which must outlive the answers that `http` holds.
   WatchStreams(uv_loop_t* loop, WatchPump& pump, io::HttpResponder& http);
@@ -30,6 +34,10 @@ class WatchStreams {
   // Call after WatchPump::turn(). After many streams had events, the next events wait for a moment,
   // so that they share a write on each socket.
   void send_changes();
+  // `age` is as in Replica::data_age(). With rare heartbeats, a sound server's data is older.
+  void set_data_age(std::optional<Duration> age, Duration election_timeout) {
+    is_stale_ = !age || *age > std::max(kStaleAge, election_timeout);
+  }
   // Ends all open streams. Clients reconnect here or elsewhere with the last id that they saw.
   void end();
   // Stops the timers, so that the loop can end.
@@ -54,6 +62,7 @@ class WatchStreams {
   io::HttpResponder& http_;
   std::map<WatchId, Stream*> streams_;
   Rendered last_;
+  bool is_stale_ = false;
   // Streams with new events, which are sent when no pause is in progress.
   std::vector<io::HttpTicket> due_;
   Instant pause_ends_{};

@@ -5,6 +5,7 @@
 
 #include "core/base/caller.h"
 #include "io/http/http_connection.h"
+#include "server/access/audit_log.h"
 #include "server/clients/client_name.h"
 #include "server/node/node_compression.h"
 #include "server/routes/audited_requests.h"
@@ -20,7 +21,7 @@ class ClientHandler {
   // Must lead to one call of ClientPort::admit(), now or later, unless the connection closes.
   virtual void authenticate(AdmissionRequest&& request) = 0;
   // Precedes handle() for an administrative request, which `what` describes.
-  virtual void audit(std::uint64_t connection, const Caller& caller, const std::string& what,
+  virtual void audit(std::uint64_t connection, const Caller& caller, const AuditText& what,
                      Audited subject) = 0;
   // Must lead to one answer under `ticket`, now or later.
   virtual void handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& caller,

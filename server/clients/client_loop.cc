@@ -194,9 +194,11 @@ void ClientLoop::handle(const io::HttpRequest& request, io::HttpTicket ticket) {
     return http_.respond(ticket, std::move(*response));
   }
   if (const auto details = administrative_details(parsed)) {
+    const std::string call =
+        std::string(io::method_name(request.method)) + " " + std::string(request.target);
     side_.to_main().call(
         &ClientHandler::audit, &context_.handler, ticket.connection, *caller,
-        std::string(io::method_name(request.method)) + " " + std::string(request.target) + *details,
+        AuditText{call + *details, call + *administrative_details(parsed, /*with_keys=*/false)},
         subject_of(parsed));
   }
   if (const auto* call = std::get_if<etcd::Request>(&parsed))

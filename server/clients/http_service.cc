@@ -62,6 +62,7 @@ void HttpService::set_node(Node& node, io::PeerTransport& transport,
 void HttpService::tick() {
   if (member_) member_->purges.tick();
   if (!is_member()) return;
+  member_->watches.set_data_age(node_->replica().data_age(), node_->raft().state().timeout);
   const Instant now = boottime_now();
   if (now - accounted_at_ > 1s - ClusterMonitor::kTickInterval / 2) {
     ClientAccounts& accounts = node_->requests().accounts();
@@ -152,8 +153,8 @@ void HttpService::turn(Instant now) {
     member_->snapshots.turn();
     member_->pump.turn();
     etcd_->follow_pump();
-    // A state that may be wrong is not shown to clients.
-    node_->serves() ? member_->watches.send_changes() : member_->watches.end();
+    // A state that may be wrong is not shown to clients, and a removed server gets no changes.
+    node_->serves() && !node_->removed() ? member_->watches.send_changes() : member_->watches.end();
   }
   http_.flush();
 }
@@ -191,12 +192,14 @@ void HttpService::handle(ParsedRequest&& request, io::HttpTicket ticket, const C
 }
 
 ApiError HttpService::deny(io::HttpTicket ticket, const Caller& caller, const kv::Denied& denied) {
-  ApiError error = caller == kUnrecognisedCaller ? rights_unknown() : access_denied(denied);
-  audit_.refused({ticket.connection, denied.user}, error);
+  const bool is_known = caller != kUnrecognisedCaller;
+  ApiError error = is_known ? access_denied(denied) : rights_unknown();
+  audit_.refused({ticket.connection, denied.user}, error,
+                 is_known ? access_denied(denied, /*names_keys=*/false).message : "");
   return error;
 }
 
-void HttpService::audit(std::uint64_t connection, const Caller& by, const std::string& what,
+void HttpService::audit(std::uint64_t connection, const Caller& by, const AuditText& what,
                         Audited subject) {
   if (node_ == nullptr) return;
   // Without users, there is no name to log.

@@ -85,7 +85,7 @@ class HttpService final : public ClientHandler {
   void authenticate(AdmissionRequest&& request) override {
     authenticator_.authenticate(std::move(request));
   }
-  void audit(std::uint64_t connection, const Caller& by, const std::string& what,
+  void audit(std::uint64_t connection, const Caller& by, const AuditText& what,
              Audited subject) override;
   void handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& by,
               PreparedValues&& values) override;

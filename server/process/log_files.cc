@@ -6,8 +6,10 @@
 
 #include <cerrno>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <system_error>
+#include <utility>
 
 namespace anchor::server {
 namespace {
@@ -44,6 +46,27 @@ std::string_view append_to_sink(spdlog::sinks::sink& sink, std::string_view line
   }
 }
 
+Result<std::shared_ptr<spdlog::sinks::sink>> open_sink(const std::string& path,
+                                                       std::uint64_t most_bytes,
+                                                       std::uint64_t old_files) {
+  // A rotation would rename a symbolic link, or a device such as /dev/null.
+  std::error_code unknown;
+  const bool rotates = most_bytes > 0 && !std::filesystem::is_other(path, unknown) &&
+                       !std::filesystem::is_symlink(path, unknown);
+  std::shared_ptr<spdlog::sinks::sink> sink;
+  try {
+    if (rotates) {
+      sink = std::make_shared<spdlog::sinks::rotating_file_sink_st>(path, most_bytes, old_files);
+    } else {
+      sink = std::make_shared<spdlog::sinks::basic_file_sink_st>(path);
+    }
+  } catch (const spdlog::spdlog_ex& error) {
+    return unwritable_log(path, error.what());
+  }
+  sink->set_pattern("%v");
+  return sink;
+}
+
 }  // namespace
 
 Result<void> check_log_files(const Options& options) {
@@ -53,24 +76,21 @@ Result<void> check_log_files(const Options& options) {
   return {};
 }
 
-Result<LineWriter::Target> open_log_file(const std::string& path, const Options& options) {
-  // A rotation would rename a symbolic link, or a device such as /dev/null.
-  std::error_code unknown;
-  const bool rotates = options.log_file_bytes > 0 && !std::filesystem::is_other(path, unknown) &&
-                       !std::filesystem::is_symlink(path, unknown);
-  std::shared_ptr<spdlog::sinks::sink> sink;
-  try {
-    if (rotates) {
-      sink = std::make_shared<spdlog::sinks::rotating_file_sink_st>(path, options.log_file_bytes,
-                                                                    options.old_log_files);
-    } else {
-      sink = std::make_shared<spdlog::sinks::basic_file_sink_st>(path);
+Result<LineWriter::Target> open_log_file(const std::string& path, const Options& options,
+                                         std::shared_ptr<const Reopenings> requested) {
+  const auto open = std::bind_front(open_sink, path, options.log_file_bytes, options.old_log_files);
+  const auto first = open();
+  if (!first) return std::unexpected(first.error());
+  return [open, sink = *first, requested = std::move(requested),
+          done = std::uint64_t()](std::string_view lines) mutable {
+    if (const std::uint64_t count = *requested; count != done) {
+      if (const auto next = open()) {
+        sink = *next;
+        done = count;
+      }
     }
-  } catch (const spdlog::spdlog_ex& error) {
-    return unwritable_log(path, error.what());
-  }
-  sink->set_pattern("%v");
-  return [sink](std::string_view lines) { return append_to_sink(*sink, lines); };
+    return append_to_sink(*sink, lines);
+  };
 }
 
 }  // namespace anchor::server

@@ -11,7 +11,6 @@
 #include <nlohmann/json.hpp>
 
 #include "io/system/wall_clock.h"
-#include "server/process/log_files.h"
 
 namespace anchor::server {
 namespace {
@@ -114,6 +113,11 @@ Fields& Fields::add_secret(std::string_view name, std::string_view value) {
   return *this;
 }
 
+Fields& Fields::set_event_message(std::string message) {
+  event_message_ = std::move(message);
+  return *this;
+}
+
 std::string format_line(LogFormat format, std::string_view time, std::string_view level,
                         std::string_view node, std::string_view message, const Fields& fields) {
   if (format == LogFormat::kJson) {
@@ -161,7 +165,7 @@ LineWriter::DescribeLost Log::describe_lost(std::string cause) const {
 Result<void> Log::open_files(const Options& options) {
   Result<void> opened;
   for (const std::string& path : options.log_files) {
-    auto file = open_log_file(path, options);
+    auto file = open_log_file(path, options, reopenings_);
     if (!file) {
       opened = std::unexpected(file.error());
       continue;
@@ -201,6 +205,7 @@ void Log::write(LogLevel level, std::string_view message, const Fields& fields) 
     for (const Fields::Field& field : fields.all()) {
       if (field.secret) event.erase(field.name);
     }
+    if (!fields.event_message().empty()) event["message"] = fields.event_message();
     events_.add(event);
   }
   if (!logged) return;

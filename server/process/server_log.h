@@ -13,6 +13,7 @@
 #include "core/base/time.h"
 #include "server/options/options.h"
 #include "server/process/line_writer.h"
+#include "server/process/log_files.h"
 
 namespace spdlog {
 class logger;
@@ -28,6 +29,9 @@ class Fields {
 
   // Adds a field that is only in the log, and not in the events, which clients can read.
   Fields& add_secret(std::string_view name, std::string_view value);
+  // Gives the event another message than the line, which has a secret.
+  Fields& set_event_message(std::string message);
+  const std::string& event_message() const { return event_message_; }
 
   struct Field {
     std::string name;
@@ -39,6 +43,7 @@ class Fields {
 
  private:
   std::vector<Field> fields_;
+  std::string event_message_;  // empty: that of the line
 };
 
 // The last thousand events of the log, with ascending ids.
@@ -77,6 +82,8 @@ class Log {
 
   // Writes all further lines to the files of the options too.
   Result<void> open_files(const Options& options);
+  // Opens those paths again before the next line, because their files may have been renamed.
+  void reopen_files() { ++*reopenings_; }
 
   void debug(std::string_view message, const Fields& fields = {});
   void info(std::string_view message, const Fields& fields = {});
@@ -98,6 +105,7 @@ class Log {
   RecentEvents events_;  // the first id is the time in milliseconds since 1970
   LineWriter writer_;
   std::vector<std::unique_ptr<LineWriter>> files_;
+  std::shared_ptr<Reopenings> reopenings_ = std::make_shared<Reopenings>();
   std::unique_ptr<spdlog::logger> logger_;
 };
 

@@ -496,7 +496,7 @@ ApiError certificate_required(const std::string& why) {
   return error;
 }
 
-ApiError access_denied(const kv::Denied& denied) {
+ApiError access_denied(const kv::Denied& denied, bool names_keys) {
   if (denied.right == kv::Right::kUser)
     return unauthenticated("the request has no credentials, or they were revoked");
   std::string message = "the user " + in_quotes(denied.user);
@@ -505,7 +505,7 @@ ApiError access_denied(const kv::Denied& denied) {
                  ? " does not own this lease or session, or may not read the session's last "
                    "answer. Only root may end those from before access control"
                  : " lacks the right " + std::string(right_name(denied.right));
-  if (denied.right == kv::Right::kRead || denied.right == kv::Right::kWrite)
+  if (names_keys && (denied.right == kv::Right::kRead || denied.right == kv::Right::kWrite))
     message += " on " + describe_keys(denied.keys);
   const char* const kind = denied.right == kv::Right::kOwner ? "not_owner" : "lacks_right";
   return {.status = 403, .code = "forbidden", .message = std::move(message), .kind = kind};

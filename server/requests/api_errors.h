@@ -134,7 +134,7 @@ ApiError unknown_backup(std::string message);
 ApiError unauthenticated(std::string message);
 ApiError certificate_required(const std::string& why);
 // Returns 401 or 403.
-ApiError access_denied(const kv::Denied& denied);
+ApiError access_denied(const kv::Denied& denied, bool names_keys = true);
 // This server does not know the credentials, but they may be newer than its data.
 ApiError credentials_unconfirmed(const std::string& why);
 ApiError rights_unknown();

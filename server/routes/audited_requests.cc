@@ -23,7 +23,7 @@ std::string audited_keys(const kv::KeyRange& keys) {
 
 }  // namespace
 
-std::optional<std::string> administrative_details(const ParsedRequest& request) {
+std::optional<std::string> administrative_details(const ParsedRequest& request, bool with_keys) {
   std::string details;
   const auto describe = [&](const auto& change) {
     if constexpr (requires { change.id; }) details += " id=" + change.id.name();
@@ -35,6 +35,7 @@ std::optional<std::string> administrative_details(const ParsedRequest& request) 
     if constexpr (requires { change.role; }) {
       for (const kv::Right right : change.role.rights)
         details.append(" right=").append(right_name(right));
+      if (!with_keys) return;
       for (const kv::KeyRange& keys : change.role.read) details += " read=" + audited_keys(keys);
       for (const kv::KeyRange& keys : change.role.write) details += " write=" + audited_keys(keys);
     }
@@ -54,7 +55,7 @@ std::optional<std::string> administrative_details(const ParsedRequest& request) 
     const auto& excluded = std::get<kv::ChangeCompression>(command->body).excluded;
     if (excluded) details += " prefixes=" + std::to_string(excluded->size());
   } else if (const auto* call = std::get_if<etcd::Request>(&request)) {
-    const auto of_call = etcd::audited_details(*call);
+    const auto of_call = etcd::audited_details(*call, with_keys);
     if (!of_call) return std::nullopt;
     details = *of_call;
   } else if (!std::holds_alternative<PurgeRequest>(request) &&

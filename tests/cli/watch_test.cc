@@ -74,6 +74,16 @@ TEST(Watch, IgnoresProgressOfLaggingServer) {
   EXPECT_EQ(node.requests().at(1), "GET /watch?key=a&from=5&progress=true");
 }
 
+TEST(Watch, LeavesServerThatIsCutOff) {
+  FakeNode cut_off(response(200, "event: progress\ndata: {\"revision\":7,\"stale\":true}\n\n"));
+  FakeNode current(response(200, put("a", 8, true)));
+  const CliResult result = run_cli({"watch", "a", "--rev", "5", "--count", "1", "--endpoints",
+                                    cut_off.endpoint() + "," + current.endpoint()});
+  EXPECT_EQ(result.out, "8 put a v\n");
+  EXPECT_TRUE(result.error.contains("cut off")) << result.error;
+  EXPECT_EQ(current.requests().at(0), "GET /watch?key=a&from=8&progress=true");
+}
+
 TEST(Watch, ReportsLossAndReturnOfConnectionOnce) {
   // More refusals than anchorctl receives within one --timeout.
   constexpr int kRefusals = 60;

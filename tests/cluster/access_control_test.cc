@@ -498,6 +498,23 @@ TEST_F(AccessOnOneServer, AuditEventsNameUserAndClientAndAreLimited) {
   EXPECT_LT(count("access_refused"), 400);
 }
 
+TEST_F(AccessOnOneServer, OnlyLogNamesKeysOfRolesAndRefusals) {
+  enable_access_control(cluster_);
+  const std::string shop = add_user(node_, "shop", kAppRole).bearer;
+  EXPECT_EQ(verdict(node_.client_as(shop), "PUT /kv/merger"), kForbidden);
+  // The key is "payroll".
+  expect_ok(node_.client(), "POST /v3/auth/role/grant",
+            R"({"name": "shop", "perm": {"key": "cGF5cm9sbA=="}})");
+  expect_ok(node_.client(), "POST /v3/auth/role/revoke",
+            R"({"role": "shop", "key": "cGF5cm9sbA=="})");
+  const std::string events = expect_ok(node_.client(), "GET /events?from=1").dump();
+  EXPECT_TRUE(events.contains("lacks the right write") && events.contains("role/grant")) << events;
+  for (const char* key : {"app/", "merger", "payroll"}) {
+    EXPECT_TRUE(node_.logs(key));
+    EXPECT_FALSE(events.contains(key)) << events;
+  }
+}
+
 // Returns the answers to requests that contain `secret` and are refused.
 std::string errors_about(const Node& node, const std::string& secret) {
   std::string errors;

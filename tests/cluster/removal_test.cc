@@ -25,6 +25,16 @@ class Removal : public Membership {
   }
 };
 
+TEST_F(Removal, EndsWatchesOfRemovedServer) {
+  grow(3);
+  const Node& removed = *rest(leader()).front();
+  HttpClient watch = removed.client();
+  ASSERT_TRUE(watch.send(io::HttpMethod::kGet, "/watch?prefix=") && watch.peek_until("id: "));
+  EXPECT_EQ(post(leader(), "/remove", {{"id", removed.id()}}).status, 200);
+  ASSERT_TRUE(says_that_it_is_removed(removed));
+  EXPECT_TRUE(watch.receive());
+}
+
 TEST_F(Removal, OtherServersContinueWhenLeaderIsRemovedUnderLoad) {
   grow(4);
   Load load(cluster_);

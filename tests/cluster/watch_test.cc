@@ -377,6 +377,14 @@ TEST_F(WatchesOfACluster, ContinueAfterClientClosesSendingSide) {
   EXPECT_TRUE(watches("0"));
 }
 
+TEST_F(WatchesOfACluster, SayThatTheirServerIsCutOff) {
+  Stream stream(cluster_[0], "key=a&progress=true");
+  cluster_[1].kill();
+  cluster_[2].kill();
+  const FastForward fast;
+  EXPECT_TRUE(stream.read_until(R"("stale":true)")) << stream.text();
+}
+
 TEST_F(WatchesOfACluster, EndWhenServerShutsDown) {
   Node& node = cluster_.follower();
   Stream stream(node, "key=a");

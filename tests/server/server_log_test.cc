@@ -2,8 +2,11 @@
 
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <nlohmann/json.hpp>
 #include <string>
+
+#include "tests/io/temporary_directory.h"
 
 namespace anchor::server::server_log_test {
 namespace {
@@ -15,6 +18,22 @@ std::string logfmt(std::string_view message, const Fields& fields = {}) {
 }
 std::string json(std::string_view message, const Fields& fields = {}) {
   return format_line(LogFormat::kJson, kTime, "info", "n1", message, fields);
+}
+
+TEST(Log, ContinuesInNewFileOnRequest) {
+  const io::TemporaryDirectory directory;
+  const std::string path = directory.path_of("log");
+  const auto requested = std::make_shared<Reopenings>();
+  const LineWriter::Target write = open_log_file(path, Options(), requested).value();
+  std::filesystem::rename(path, path + ".1");
+  write("a\n");
+  std::filesystem::create_directory(path);
+  ++*requested;
+  write("b\n");
+  std::filesystem::remove(path);
+  write("c\n");
+  EXPECT_EQ(std::filesystem::file_size(path + ".1"), 4U);
+  EXPECT_EQ(std::filesystem::file_size(path), 2U);
 }
 
 TEST(Log, LogfmtQuotesValuesOtherThanSingleWords) {

@@ -270,14 +270,16 @@ std::expected<Request, io::HttpResponse> parse_request(Method method,
   return parsed;
 }
 
-std::optional<std::string> audited_details(const Request& request) {
+std::optional<std::string> audited_details(const Request& request, bool with_keys) {
   const Audit audit = row_of(request.method).audit;
   if (audit == Audit::kNoAudit) return std::nullopt;
   if (audit == Audit::kAuditsCall || !request.body.message) return "";
   const std::unique_ptr<Message> shown(request.body.message->New());
   shown->CopyFrom(*request.body.message);
   shown->GetReflection()->MutableUnknownFields(shown.get())->Clear();
-  for (const char* secret : {"password", "hashedPassword"}) {
+  std::vector<const char*> secrets{"password", "hashedPassword"};
+  if (!with_keys) secrets.insert(secrets.end(), {"perm", "key", "range_end"});
+  for (const char* secret : secrets) {
     const auto* field = shown->GetDescriptor()->FindFieldByName(secret);
     if (field != nullptr) shown->GetReflection()->ClearField(shown.get(), field);
   }

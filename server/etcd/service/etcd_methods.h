@@ -72,7 +72,7 @@ inline bool waits_in_queue(Method method) {
 Decoded decode_request(Method method, Form form, const Bytes& bytes);
 // Returns what the audit log says about the call, after its target; nullopt if the call does not
 // administer the cluster.
-std::optional<std::string> audited_details(const Request& request);
+std::optional<std::string> audited_details(const Request& request, bool with_keys = true);
 
 // The gateway's requests have this prefix. With base64, 1.5 MiB need a larger body than usual.
 inline constexpr std::string_view kGatewayPrefix = "/v3";
