@@ -66,6 +66,9 @@ void Log::compact(Index index) {
   drop_up_to(index);
   release_up_to(index);
   durable_index_ = std::max(durable_index_, index);
+  // A snapshot may arrive in the same step as its last entries. Those are then never written, so
+  // the stored ones must go, or the next entry would leave a gap.
+  unwritten_reset_ |= unwritten_from_ <= index;
   unwritten_from_ = std::max(unwritten_from_, index.next());
   unwritten_compaction_ = index;
 }

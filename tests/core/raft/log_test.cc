@@ -59,6 +59,18 @@ TEST(Log, DoesNotWriteEntriesTruncatedBeforeTheirWrite) {
   EXPECT_FALSE(log.take_unwritten(batch));
 }
 
+TEST(Log, CompactionOfUnwrittenEntryResetsStoredLog) {
+  for (const std::uint64_t index : {1U, 2U}) {
+    Log log = log_of({1});
+    log.append(entry_at(2, 1));
+    log.append(entry_at(3, 1));
+    log.compact(Index(index));
+    const PersistBatch batch = take(log, 1);
+    EXPECT_EQ(batch.resets_log, index == 2);
+    EXPECT_EQ(batch.entries.front().index, Index(index + 1));
+  }
+}
+
 TEST(Log, MergesTruncationsOfOneBatch) {
   Log log = log_of({1, 1, 1, 1});
   log.truncate_from(Index(4));
