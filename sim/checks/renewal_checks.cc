@@ -16,7 +16,8 @@ void RenewalChecks::stepping(const Node& node, const std::vector<Input>& inputs)
              .term = raft.term(),
              .clock = raft.state().now,
              .leads = node.leads(),
-             .follows = follower != nullptr && follower->leader};
+             .follows = follower != nullptr && follower->leader,
+             .has_applied_all = node.replica->applied_index() == raft.commit_index()};
   const kv::Store& store = node.replica->store();
   for (const Input& input : inputs) {
     const auto* request = std::get_if<ClientRequest>(&input);
@@ -91,10 +92,11 @@ void RenewalChecks::check_expiry(const Node& node, kv::LeaseId lease) const {
   const bool is_deposed = std::ranges::any_of(world_.nodes(), [&](const Node& other) {
     return other.up() && other.replica->raft().term() > before_.term;
   });
-  check(
-      !was_paused(node) || is_deposed || !leases_.had_time_left(lease, last_steps_.at(node.number)),
-      "lease-outlasts-pause",
-      what + " expire after a pause, before it can have read the keep-alives from that time");
+  // The expiry may also be that of an earlier lease with the same id.
+  if (is_deposed || !before_.has_applied_all) return;
+  check(!was_paused(node) || !leases_.had_time_left(lease, last_steps_.at(node.number)),
+        "lease-outlasts-pause",
+        what + " expire after a pause, before it can have read the keep-alives from that time");
 }
 
 }  // namespace anchor::sim

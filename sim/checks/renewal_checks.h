@@ -40,6 +40,7 @@ class RenewalChecks final : public Witness {
     Instant clock;
     bool leads = false;
     bool follows = false;
+    bool has_applied_all = false;
   };
 
   void note_forward(const Node& node, const raft::Message& message);

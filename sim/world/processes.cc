@@ -258,7 +258,12 @@ void Processes::take_turn(Node& node) {
   follow_events(node, output);
   const raft::Raft& raft = replica.raft();
   node.peers.follow(raft, now);
-  if (raft.is_leader() && raft::room_of_log(raft.state()) != raft::LogRoom::kAmple)
+  // A step may refuse a write, and then cut the log.
+  const bool was_short = std::ranges::any_of(output.events, [](const raft::Event& event) {
+    const auto* changed = std::get_if<raft::LogRoomChanged>(&event);
+    return changed != nullptr && changed->room != raft::LogRoom::kAmple;
+  });
+  if (was_short || (raft.is_leader() && raft::room_of_log(raft.state()) != raft::LogRoom::kAmple))
     writes_slowed_ = now;
   state_.tell(&Witness::stepped, node, inputs, output);
 
