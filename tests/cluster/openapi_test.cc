@@ -202,6 +202,15 @@ class OpenApi : public testing::Test {
     ASSERT_TRUE(cluster_.wait_until_ready());
   }
 
+  // Sends requests to a follower when both other servers have just been paused.
+  void walk_without_successor() {
+    Node& follower = cluster_.follower();
+    for (Node* other : cluster_.others(follower)) other->pause();
+    walk(follower, kWithoutSuccessor, Pace::kConcurrent);
+    for (Node* other : cluster_.others(follower)) other->resume();
+    ASSERT_TRUE(cluster_.wait_until_ready());
+  }
+
   // Sends requests to a leader whose followers store nothing, and then do not respond.
   void walk_without_quorum() {
     Node& leader = cluster_.leader();
@@ -314,6 +323,7 @@ TEST_F(OpenApi, ServersReturnEveryDescribedStatus) {
   begin_slow_requests(outside);
   ASSERT_TRUE(cluster_.start(kAtFirstLevel));
   walk_without_leader();
+  walk_without_successor();
   const Node& node = cluster_.follower();
   EXPECT_EQ(node.status()->at("version"), api_.version());
   for (const Exchanges* exchanges : {&kReads, &kWrites, &kTransactions, &kWatches, &kLeases,

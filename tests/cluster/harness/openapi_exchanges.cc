@@ -396,8 +396,11 @@ const Exchanges kUnconfirmedToken{
     {{kGet, kHead}, "/metrics", 503},
 };
 
-const Exchanges kWithoutLeader{
+const Exchanges kWithoutSuccessor{
     {{kPost}, "/lease/1/keepalive", 504},
+};
+
+const Exchanges kWithoutLeader{
     {{kPost}, "/remove", 504, "", R"({"id": "n9"})"},
     {{kPost}, "/promote", 504, "", R"({"id": "n9"})"},
     {{kPost}, "/transfer", 504, "", "{}"},

@@ -54,6 +54,8 @@ extern const Exchanges kCompression;
 extern const Exchanges kUnconfirmedToken;
 // For a follower whose leader has just stopped responding.
 extern const Exchanges kWithoutLeader;
+// For such a follower if no other leader can be elected.
+extern const Exchanges kWithoutSuccessor;
 // For a leader whose followers respond but cannot store entries. It keeps leading, so it accepts
 // each write however late that arrives, but commits none.
 extern const Exchanges kWithSlowDisks;

@@ -69,7 +69,8 @@ class EtcdRequests : public testing::Test {
     pass(900ms);
     for (const kv::Command& command : commands) send(1, command);
     const raft::Index last = servers_[1].replica().raft().log().last().index;
-    servers_[1].wait(150ms);
+    // One longer step would count as a pause, which delays the expiry.
+    for (int step = 0; step < 2; ++step) servers_[1].wait(75ms);
     ASSERT_EQ(servers_[1].replica().raft().log().last().index, last.next());
     servers_.settle();
   }
