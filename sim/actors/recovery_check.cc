@@ -335,6 +335,12 @@ bool RecoveryCheck::decides() const {
            node.disk->image().last() > raft::Index();
   };
   if (setup_.taken_over && std::ranges::none_of(nodes, has_data)) return false;
+  // A damaged commit may have had the only copy of the configuration. Nodes then use an older one.
+  const raft::Index configured = driver_.checker().configuration_index();
+  const auto knows_members = [&](const Node& node) {
+    return core_.has(node.number) && node.disk->image().last() >= configured;
+  };
+  if (std::ranges::none_of(nodes, knows_members)) return false;
   return std::ranges::all_of(
       driver_.checker().configurations(), [&](const raft::Configuration* configuration) {
         const auto node_of = [&](const raft::ServerId& id) {

@@ -351,6 +351,15 @@ std::vector<const raft::Configuration*> ClusterChecker::configurations() const {
   return current;
 }
 
+raft::Index ClusterChecker::configuration_index() const {
+  raft::Index newest;
+  for (const auto& [position, configuration] : configurations_) {
+    const auto [index, term] = position;
+    if (index <= commit_index() && committed_at(index).term == term) newest = index;
+  }
+  return newest;
+}
+
 bool ClusterChecker::durable_on_quorum(const raft::Configuration& configuration,
                                        const raft::Entry& entry) const {
   return raft::is_quorum(configuration, [&](const raft::ServerId& id) {

@@ -73,6 +73,8 @@ class ClusterChecker {
   const Model& model() const { return model_; }
   // Returns the newest committed configuration, and all later ones that a server may hold.
   std::vector<const raft::Configuration*> configurations() const;
+  // Returns the index of the first of them; zero if none is committed.
+  raft::Index configuration_index() const;
 
   LeaseChecks& leases() { return leases_; }
   const LeaseChecks& leases() const { return leases_; }
