@@ -124,9 +124,11 @@ Plan plan_without_data(const Contents& contents, const Options& options) {
     return refuse(kStorage,
                   options.dir +
                       " has snapshots, but raft.db is missing. Nothing was changed. If other "
-                      "members run, or to start without the data, empty the directory. Otherwise "
-                      "put the files back, or give the newest file in " +
-                      options.dir + "/snapshots to 'anchorctl snapshot restore'");
+                      "members run, remove this one there, empty the directory, and join them as a "
+                      "new member. Otherwise put the files back, or give the newest file in " +
+                      options.dir +
+                      "/snapshots to 'anchorctl snapshot restore'. An empty directory starts a "
+                      "cluster without data");
   }
   return {{}, std::move(create), options.self.id, hosts_of_new_cluster(options.feature_level)};
 }
@@ -189,6 +191,8 @@ std::optional<Plan> plan_force(const Contents& contents, const Options& options)
                                 ". Nothing was changed. Use another member, or restore a backup");
   };
   if (!contents.has_database) {
+    const bool has_begun = contents.has_hard_state || contents.join_token || contents.proposal;
+    if (contents.has_snapshots && !has_begun) return unusable("only its snapshots are left");
     // A repair that is refused by itself has its own advice.
     const auto* damaged = std::get_if<DamagedMember>(&contents.member);
     if (damaged == nullptr || damaged->outcome) return std::nullopt;

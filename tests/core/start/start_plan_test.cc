@@ -67,6 +67,7 @@ const std::vector<Row> kTable{
     {"db intact forced",                     "",                "lock unnote count forget resume"},
     {"db intact salvaged alone",             "force",           "lock note count forget resume"},
     {"hardstate damaged",                    "force",           "storage: raft.db is missing"},
+    {"snapshots",                            "force peers",     "storage: only its snapshots"},
     {"hardstate beyond-repair",              "force",           "storage: cannot be repaired"},
     {"hardstate damaged forced",             "force",           "lock begin-repair repair"},
     {"hardstate no-member",                  "force",           "lock note create"},
