@@ -1,8 +1,10 @@
 package main
 
 import (
+	"bytes"
 	"fmt"
 	"os"
+	"os/exec"
 	"strings"
 	"time"
 )
@@ -46,6 +48,12 @@ func countInstructions(c *cluster) {
 		"--callgrind-out-file="+c.path("profile.%p"), c.anchor())
 	check(os.WriteFile(c.path("anchor"), []byte(script), 0o777))
 	check(os.Symlink(c.Build+"/anchorctl", c.path("anchorctl")))
+	// Under valgrind, the leader would count as starved and hand over. Releases have no such moves.
+	const stay = "--no-moves-for-speed"
+	help := must(exec.Command(c.anchor(), "--help").Output())
+	if bytes.Contains(help, []byte(stay)) {
+		c.ServerOptions = append(c.ServerOptions, stay)
+	}
 	c.Programs = c.Directory
 	c.ServerOptions = append(c.ServerOptions,
 		"--io-threads", "0", "--slow-request", "0s", "--election-timeout", "3s")
