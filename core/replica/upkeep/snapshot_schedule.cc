@@ -108,10 +108,9 @@ bool SnapshotSchedule::log_is_long_enough(const ReplicaState& replica) const {
 // At the full rate of writes, the log reaches its usual size sooner, so no more bytes are written.
 bool SnapshotSchedule::is_cheap(const ReplicaState& replica) const {
   constexpr Duration kLeastRest = 30s;
-  constexpr std::uint64_t kAssumedBytesPerMillisecond = 64 << 10;
   const std::uint64_t bytes = replica.store.snapshot_bytes();
-  const Duration save_time =
-      save_time_.value_or(std::chrono::milliseconds(bytes / kAssumedBytesPerMillisecond));
+  // The first save measures the time. If it came late, the log's file would keep that size.
+  const Duration save_time = save_time_.value_or(Duration());
   const Duration rested = replica.now - *resting_since_;
   // The wait grows with the log, so it ends only if that grows by less than a quarter in each rest.
   const auto quarters = static_cast<std::int64_t>(4 * bytes_since_snapshot_ / (bytes + 1));

@@ -220,6 +220,18 @@ TEST(LongLog, IsCutAtQuarterOfStateIfSavesTakeLittleOfTheTime) {
   }
 }
 
+TEST(LongLog, FirstSaveOfGrowingStateDoesNotWaitForItsSize) {
+  Replica::Options options;
+  options.long_log_bytes = 1 << 30;
+  options.first_settings = {{"feature_level", kv::level_of(kv::Capability::kLongLog)}};
+  Servers servers(1, options);
+  servers.elect(1);
+  for (int i = 0; i < 80; ++i) write(servers, std::to_string(i), std::string(1 << 20, 'v'));
+  EXPECT_FALSE(servers[1].take_snapshot_save());
+  servers[1].wait(30s);
+  EXPECT_TRUE(servers[1].take_snapshot_save());
+}
+
 // The learner n2 joins a leader whose snapshot is followed by a long log.
 class LearnerAfterOldSnapshot : public testing::Test {
  protected:

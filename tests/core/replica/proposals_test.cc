@@ -39,11 +39,8 @@ TEST(FirstSettings, AreIgnoredOnJoiningServer) {
   const auto members = std::make_shared<const raft::Configuration>(
       raft::founding_configuration({{id_of(1), raft::Incarnation(5), "", ""}}));
   Server joiner(1, members, seeding(5000));
-  while (!joiner.leads()) {
-    joiner.wait_for_deadline();
-    joiner.complete_writes();
-  }
   joiner.complete_writes();
+  ASSERT_TRUE(joiner.leads());
   EXPECT_EQ(joiner.store().settings(), kv::Settings());
 }
 

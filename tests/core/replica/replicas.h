@@ -103,7 +103,7 @@ class Server {
     now_ += duration;
     step(inputs);
   }
-  void wait_for_deadline() { wait(std::max(*replica_->deadline() - now_, 0us)); }
+  void wait_for_deadline() { wait(std::max(replica_->deadline().value() - now_, 0us)); }
   bool disk_busy() const { return write_.has_value(); }
   // Makes all writes durable, and sends the messages that waited for them.
   void complete_writes() {
@@ -277,6 +277,8 @@ class Servers {
         server->wait(options_.raft.election_timeout);
       }
     }
+    // A sole voter has already voted, and has no deadline until that vote is durable.
+    if (!(*this)[number].replica().deadline()) settle();
     while (!(*this)[number].leads()) {
       (*this)[number].wait_for_deadline();
       settle();
