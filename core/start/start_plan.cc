@@ -192,7 +192,11 @@ std::optional<Plan> plan_force(const Contents& contents, const Options& options)
   };
   if (!contents.has_database) {
     const bool has_begun = contents.has_hard_state || contents.join_token || contents.proposal;
-    if (contents.has_snapshots && !has_begun) return unusable("only its snapshots are left");
+    if (contents.has_snapshots && !has_begun) {
+      return unusable(
+          "only its snapshots are left; 'anchorctl snapshot restore' takes the newest file in "
+          "snapshots/ as a backup");
+    }
     // A repair that is refused by itself has its own advice.
     const auto* damaged = std::get_if<DamagedMember>(&contents.member);
     if (damaged == nullptr || damaged->outcome) return std::nullopt;
