@@ -183,11 +183,18 @@ void occupy_standard_streams() {
   }
 }
 
+namespace {
+
+Result<void> sync_open_directory(const File& directory) {
+  if (::fsync(directory.descriptor()) == 0) return {};
+  return std::unexpected(system_error("cannot sync " + directory.path(), errno));
+}
+
+}  // namespace
+
 Result<void> sync_directory(const std::string& path) {
   const Result<File> directory = File::open(path, O_RDONLY | O_DIRECTORY);
-  if (!directory) return std::unexpected(directory.error());
-  if (::fsync(directory->descriptor()) == 0) return {};
-  return std::unexpected(system_error("cannot sync " + path, errno));
+  return directory ? sync_open_directory(*directory) : std::unexpected(directory.error());
 }
 
 Result<void> replace_file(const std::string& directory, std::string_view name, ByteView bytes) {
@@ -202,9 +209,12 @@ Result<void> replace_file(const std::string& directory, std::string_view name, B
 }
 
 Result<void> rename_durably(const std::filesystem::path& from, const std::filesystem::path& to) {
+  // Opened first, so that a lack of descriptors changes nothing.
+  const Result<File> directory = File::open(to.parent_path(), O_RDONLY | O_DIRECTORY);
+  if (!directory) return std::unexpected(directory.error());
   if (std::rename(from.c_str(), to.c_str()) != 0)
     return std::unexpected(system_error("cannot rename " + from.string(), errno));
-  Result<void> synced = sync_directory(to.parent_path());
+  Result<void> synced = sync_open_directory(*directory);
   if (synced && from.parent_path() != to.parent_path()) synced = sync_directory(from.parent_path());
   return synced;
 }

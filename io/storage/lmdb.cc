@@ -33,7 +33,9 @@ std::unexpected<Error> lmdb_failure(std::string_view what, int code,
         "reserves more)";
   }
   if (code == ENOMEM) message += " (too little address space or memory: see ulimit -v and LimitAS)";
-  return failure(message, code == MDB_MAP_FULL ? Error::Kind::kLimit : kind_of_errno(code, kind));
+  if (code == MDB_MAP_FULL) return failure(message, Error::Kind::kLimit);
+  // LMDB's own codes are negative.
+  return std::unexpected(Error{message, kind_of_errno(code, kind), std::max(code, 0)});
 }
 
 // Returns `bytes`, or less if the address space is limited. Most of that space is left for the

@@ -1,6 +1,7 @@
 #include "io/storage/log_store.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <cstddef>
 #include <functional>
@@ -56,6 +57,12 @@ bool shows_slow_syncs(std::chrono::nanoseconds time, std::uint64_t bytes) {
 bool uses_paths(const raft::PersistBatch& batch) {
   return batch.shrink || batch.compact_to || batch.features || batch.renews_small_files ||
          batch.rewrites_log;
+}
+
+// Returns whether write_missing_files() can finish the work on files that this error has stopped.
+bool can_be_repeated(const Error& error) {
+  return error.kind == Error::Kind::kMissing || error.error_number == EMFILE ||
+         error.error_number == ENFILE;
 }
 
 // Creates a member's files. The complete database is renamed into place last: if it exists,
@@ -231,7 +238,7 @@ Result<void> LogStore::commit(std::span<const raft::PersistBatch> batches) {
     postponed_.assign(batches.begin(), batches.end());
   }
   note_places();
-  if (done || broken_ || done.error().kind != Error::Kind::kMissing) return break_on_error(done);
+  if (done || broken_ || !can_be_repeated(done.error())) return break_on_error(done);
   interrupted_ = true;
   return {};
 }
@@ -553,9 +560,11 @@ Result<void> LogStore::shrink_to(OfferedCopy offered) {
   }
   Shrunk shrunk{RemovedFile::hold(database_path())};
   Result<void> done = use_new_database();
+  const bool keeps_old =
+      !done && database_.is_open() && !FilePlace(database_file_, database_path()).is_lost();
   if (done && offered.purges) done = retire_write_ahead_file();
   offered.result.set_value(done ? ShrinkResult(std::move(shrunk)) : std::unexpected(done.error()));
-  return done;
+  return keeps_old ? db::remove_new_database(directory_) : done;
 }
 
 // --- Files that vanish --------------------------------------------------------------------------

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
+#include <sys/resource.h>
 
 #include <filesystem>
 #include <fstream>
@@ -433,6 +434,42 @@ TEST(LogStoreCopy, HasAllThatWasCommittedMeanwhile) {
     EXPECT_EQ(member.read(20'001, 25'000), entries_of(20'001, 25'000, 1));
     EXPECT_EQ(member.read(25'001, 26'000), entries_of(25'001, 25'020, 2));
   }
+}
+
+bool commit_without_descriptors(Member& member, raft::PersistBatch batch) {
+  rlimit usual{};
+  EXPECT_EQ(::getrlimit(RLIMIT_NOFILE, &usual), 0);
+  const rlimit none{.rlim_cur = 0, .rlim_max = usual.rlim_max};
+  EXPECT_EQ(::setrlimit(RLIMIT_NOFILE, &none), 0);
+  const bool committed = member.commit(std::move(batch));
+  EXPECT_EQ(::setrlimit(RLIMIT_NOFILE, &usual), 0);
+  return committed;
+}
+
+TEST(LogStoreCopy, IsDroppedIfNoDescriptorIsFree) {
+  Member member;
+  fill_and_cut(member, kv::kFeatureLevel);
+  auto result = member.store().offer_copy(member.store().begin_copy().value(), false);
+  ASSERT_TRUE(commit_without_descriptors(member, {.id = {}, .shrink = true}));
+  EXPECT_EQ(result.get().error().kind, Error::Kind::kLimit);
+  EXPECT_EQ(member.store().missing_file(), "");
+  EXPECT_FALSE(std::filesystem::exists(member.path_of("raft.db.new")));
+  ASSERT_TRUE(member.commit({.id = {}, .entries = entries_of(26'001, 26'010, 1)}));
+  member.restart();
+  EXPECT_EQ(member.read(20'001, 26'010), entries_of(20'001, 26'010, 1));
+}
+
+TEST(LogStoreCompaction, RenewsFilesWhenDescriptorsAreFreeAgain) {
+  Member member;
+  fill_and_cut(member, kv::kFeatureLevel);
+  ASSERT_TRUE(commit_without_descriptors(
+      member, {.id = {}, .entries = entries_of(26'001, 26'010, 1), .renews_small_files = true}));
+  EXPECT_NE(member.store().missing_file(), "");
+  ASSERT_TRUE(member.store().write_missing_files());
+  EXPECT_EQ(member.store().missing_file(), "");
+  member.kill();
+  member.restart();
+  EXPECT_EQ(member.read(20'001, 26'010), entries_of(20'001, 26'010, 1));
 }
 
 TEST(LogStoreCopy, IsDroppedIfLogWasCutMeanwhile) {
