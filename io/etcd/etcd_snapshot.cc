@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <protozero/pbf_writer.hpp>
 #include <utility>
 #include <vector>
@@ -151,8 +152,24 @@ std::string whole_snapshot(const storage::SnapshotMeta& meta, kv::Store store) {
   return bytes;
 }
 
+// Returns the dictionary for kAnchorRetiredDictionaryKey; null if there is none.
+kv::SharedDictionary dictionary_of_unexpanded(const kv::Store& store) {
+  const kv::Compression& compression = store.compression();
+  std::map<std::uint64_t, std::uint64_t> saved_bytes;  // by the dictionary's number
+  for (auto at = store.tree().begin(); at.valid(); at.next()) {
+    const kv::Item& item = *at.item();
+    if (item.is_compressed() &&
+        (!store.settings().compresses() || compression.excludes(item.key())))
+      saved_bytes[item.dictionary()->number()] += item.saved_bytes();
+  }
+  const auto most =
+      std::ranges::max_element(saved_bytes, {}, [](auto each) { return each.second; });
+  return most == saved_bytes.end() ? nullptr : compression.find(most->first);
+}
+
 BoltBucket anchor_bucket(const storage::SnapshotMeta& meta, kv::Store store) {
   const kv::LeaseId next_lease = store.leases().next_id();
+  const kv::SharedDictionary retired = dictionary_of_unexpanded(store);
   store.drop_keys();
   store.skip_ahead(0);
   std::vector<BoltRecord> records{
@@ -160,6 +177,10 @@ BoltBucket anchor_bucket(const storage::SnapshotMeta& meta, kv::Store store) {
       {std::string(kAnchorNextLeaseKey), big_endian(next_lease.value())}};
   if (store.settings().has(kv::Capability::kCompression))
     records.push_back({std::string(kAnchorNewestStateKey), whole_snapshot(meta, store)});
+  if (retired) {
+    records.push_back(
+        {std::string(kAnchorRetiredDictionaryKey), std::string(retired->bytes().text())});
+  }
   return BoltWriter::bucket_of(std::string(kAnchorBucket), std::move(records));
 }
 

@@ -33,6 +33,9 @@ inline constexpr std::string_view kAnchorNextLeaseKey = "nextLease";
 // From level 6 on, kAnchorStateKey has the state at level 5, for older programs, and this key has
 // it at its own level.
 inline constexpr std::string_view kAnchorNewestStateKey = "state6";
+// Present if values that should be plain are still compressed: the dictionary that saves the most
+// on them. The memory may not hold them without it.
+inline constexpr std::string_view kAnchorRetiredDictionaryKey = "retiredDictionary";
 
 // Writes a state as a snapshot of etcd: a bbolt database, followed by its SHA-256. The history is
 // left out. Any thread may use it.

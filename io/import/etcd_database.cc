@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -10,8 +11,6 @@
 #include "io/etcd/etcd_rights.h"
 #include "io/etcd/etcd_snapshot.h"
 #include "io/import/protobuf.h"
-#include "io/system/control_groups.h"
-#include "io/system/memory_budget.h"
 #include "io/tls/secrets.h"
 
 namespace anchor::io {
@@ -77,7 +76,7 @@ struct EtcdState {
       bytes +=
           (samples[item.bytes[kEtcdKey]] = item.bytes[kEtcdValue].substr(0, kMostOfValue)).size();
     }
-    keys.begin_compression(samples, total <= MemoryBudget(usable_memory_bytes()).state_bytes());
+    keys.begin_compression(samples);
   }
 
   Result<void> add_key(const ProtobufFields& item) const {
@@ -161,9 +160,15 @@ Result<void> read_anchor_part(const Bolt& database, EtcdOrigin origin, EtcdState
         "tokens, other rights and settings are not restored");
     return {};
   }
+  std::optional<std::string> retired;
+  if (const auto found = own->find(kAnchorRetiredDictionaryKey); found != own->end()) {
+    if (found->second.size() > kv::Compression::kDictionaryBytes)
+      return failure("anchor's part has a dictionary that is too large");
+    retired = found->second;
+  }
   state.keys.set_origin({snapshot->meta, snapshot->store.settings(),
                          snapshot->store.sessions().next_id(),
-                         snapshot->store.compression().rules().excluded});
+                         snapshot->store.compression().rules().excluded, std::move(retired)});
   state.keys.set_access(snapshot->store.access());
   const kv::LeaseId next(big_endian_number((*own)[kAnchorNextLeaseKey]));
   if (next == kv::LeaseId()) return failure("anchor's part lacks the id of the next lease");

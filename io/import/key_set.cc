@@ -40,15 +40,14 @@ bool KeySet::may_compress() const {
                        kv::Capability::kCompression);
 }
 
-void KeySet::begin_compression(const std::map<std::string_view, std::string_view>& samples,
-                               bool plain_fits) {
+void KeySet::begin_compression(const std::map<std::string_view, std::string_view>& samples) {
   if (!compression_.restore({.excluded = origin_->excluded})) return;
   const auto add_dictionary = [this](ByteView bytes) {
     ANCHOR_ASSERT(compression_.add(compression_.rules().next_number, bytes));
     return std::make_shared<ValueCompressor>(compression_.current());
   };
-  if (!plain_fits) {
-    retired_compressor_ = add_dictionary({});
+  if (origin_->retired_dictionary) {
+    retired_compressor_ = add_dictionary(as_bytes(*origin_->retired_dictionary));
     compression_.retire_all({});
   }
   if (!origin_->settings.compresses()) return;

@@ -34,6 +34,8 @@ class KeySet {
     kv::Settings settings;
     kv::SessionId next_session;
     std::vector<std::string> excluded{};  // from compression
+    // See kAnchorRetiredDictionaryKey. At most kv::Compression::kDictionaryBytes.
+    std::optional<std::string> retired_dictionary{};
   };
 
   // `level` is the feature level of the cluster that gets the keys.
@@ -63,11 +65,10 @@ class KeySet {
   // them compressed are then compressed again, since their plain size may exceed the memory.
   void allow_compression() { allows_compression_ = true; }
   bool may_compress() const;
-  // Call before adding keys, at most once. Trains a dictionary on the samples. Unless the plain
-  // values fit into the memory, those that should be plain get a retired dictionary without
-  // content, which they leave as far as the memory allows. Requires: may_compress().
-  void begin_compression(const std::map<std::string_view, std::string_view>& samples,
-                         bool plain_fits);
+  // Call before adding keys, at most once. Trains a dictionary on the samples. Values that should
+  // be plain get the origin's retired dictionary if it has one, and later leave it as far as the
+  // memory allows. Requires: may_compress().
+  void begin_compression(const std::map<std::string_view, std::string_view>& samples);
   // Call before each source: its lease ids are unrelated to those of earlier sources.
   void begin_source() { source_leases_.clear(); }
   // Records that the source had reached this revision.

@@ -242,6 +242,13 @@ TEST(EtcdUsers, TakeoverAndSnapshotKeepNamesAndRoleRoot) {
   }
 }
 
+kv::Store restored_from(const std::string& file) {
+  io::KeySet keys({});
+  keys.allow_compression();
+  EXPECT_TRUE(io::read_etcd(io::Bolt::open(file).value(), keys));
+  return keys.to_store(keys.origin().value().settings).value();
+}
+
 TEST(EtcdRestore, OwnValuesAreCompressedAgainByTheirRules) {
   for (const std::uint64_t on : {1U, 0U}) {
     kv::Store store;
@@ -250,10 +257,7 @@ TEST(EtcdRestore, OwnValuesAreCompressedAgainByTheirRules) {
     for (std::uint64_t key = 0; key < 100; ++key)
       store.apply(kv::Put{std::to_string(key), Bytes::copy_of(json_value(90'000, key)), {}});
     const std::string file = snapshot_of(store);
-    io::KeySet keys({});
-    keys.allow_compression();
-    ASSERT_TRUE(io::read_etcd(io::Bolt::open(file).value(), keys));
-    const kv::Store restored = keys.to_store(store.settings()).value();
+    const kv::Store restored = restored_from(file);
     EXPECT_EQ(restored.compression().items(), on * 99);
     EXPECT_FALSE(restored.find("99")->is_compressed());
     EXPECT_EQ(restored.find("7")->copy_of_value(), json_value(90'000, 7));
@@ -261,18 +265,32 @@ TEST(EtcdRestore, OwnValuesAreCompressedAgainByTheirRules) {
   }
 }
 
-TEST(EtcdRestore, ExcludedValuesThatDoNotFitGetRetiredDictionaryWithoutContent) {
-  const kv::Settings settings{.feature_level = kv::kFeatureLevel};
-  io::KeySet keys({});
-  keys.set_origin({{}, settings, kv::SessionId(1), {"secret"}});
-  keys.begin_compression({}, /*plain_fits=*/false);
-  ASSERT_TRUE(keys.add("secret", json_value(5000, 1)));
-  const kv::Store store = keys.to_store(settings).value();
-  const kv::ItemRef item = store.find("secret");
-  ASSERT_TRUE(item->is_compressed());
-  EXPECT_TRUE(store.compression().is_retired(item->dictionary()->number()));
-  EXPECT_TRUE(item->dictionary()->bytes().empty());
-  EXPECT_EQ(item->copy_of_value(), json_value(5000, 1));
+TEST(EtcdRestore, ValuesThatWereNotExpandedYetKeepTheirDictionary) {
+  const std::vector<kv::Command> changes{kv::ChangeCompression{std::vector<std::string>{"key/"}},
+                                         kv::ChangeSettings{{{"compression", 0}}}};
+  for (const kv::Command& change : changes) {
+    kv::Store store = kv::compressing_store();
+    for (std::uint64_t key = 0; key < 100; ++key)
+      store.apply(
+          kv::compressed_for(store, kv::json_put("key/" + std::to_string(key), key, 90'000)));
+    store.apply(change);
+    const kv::Store restored = restored_from(snapshot_of(store));
+    const kv::ItemRef item = restored.find("key/7");
+    ASSERT_TRUE(item->is_compressed());
+    EXPECT_TRUE(restored.compression().is_retired(item->dictionary()->number()));
+    EXPECT_EQ(item->dictionary()->bytes(), kv::dictionary_numbered(1).bytes);
+    EXPECT_EQ(item->copy_of_value(), json_value(90'000, 7));
+    EXPECT_LT(restored.stored_bytes(), store.size_bytes() / 10);
+  }
+}
+
+TEST(EtcdRestore, SnapshotHasNoDictionaryIfEachValueHasItsForm) {
+  kv::Store store = kv::compressing_store();
+  store.apply(kv::compressed_for(store, kv::json_put("key")));
+  store.apply(kv::json_put("/registry/secrets/a"));
+  ASSERT_TRUE(store.find("key")->is_compressed());
+  for (const auto& record : records_in(snapshot_of(store), "anchor"))
+    EXPECT_NE(record.key, io::kAnchorRetiredDictionaryKey);
 }
 
 }  // namespace
