@@ -4,6 +4,7 @@
 #include <bit>
 #include <cstring>
 
+#include <functional>
 #include "core/base/random.h"
 
 namespace anchor {
@@ -25,6 +26,33 @@ std::uint64_t add_words(std::uint64_t hash, ByteView bytes) {
   return bytes.empty() ? hash : add_word(hash, bytes.data(), bytes.size());
 }
 
+// Hashes and removes as many words as all unfinished lanes have. Returns false, and does nothing,
+// unless at least two lanes have a word.
+bool add_common_words(std::array<ByteView, kHashLanes>& bytes, Hashes& hashes) {
+  const auto has_word = [](ByteView rest) { return rest.size() >= kWordBytes; };
+  if (std::ranges::count_if(bytes, has_word) < 2) return false;
+  // A finished lane repeats another one, and its result is ignored.
+  std::array<ByteView, kHashLanes> read = bytes;
+  std::ranges::replace_if(read, std::not_fn(has_word), *std::ranges::find_if(bytes, has_word));
+  const std::size_t common =
+      std::ranges::min(read, {}, &ByteView::size).size() / kWordBytes * kWordBytes;
+  // In variables, because a compiler keeps an array in memory, which the bytes may alias.
+  auto [a, b, c, d] = hashes;
+  for (std::size_t at = 0; at < common; at += kWordBytes) {
+    a = add_word(a, read[0].data() + at);
+    b = add_word(b, read[1].data() + at);
+    c = add_word(c, read[2].data() + at);
+    d = add_word(d, read[3].data() + at);
+  }
+  const Hashes results{a, b, c, d};
+  for (std::size_t lane = 0; lane < kHashLanes; ++lane) {
+    if (!has_word(bytes[lane])) continue;
+    hashes[lane] = results[lane];
+    bytes[lane] = bytes[lane].subspan(common);
+  }
+  return true;
+}
+
 }  // namespace
 
 std::uint64_t hash_bytes(ByteView bytes, std::uint64_t hash) {
@@ -32,21 +60,13 @@ std::uint64_t hash_bytes(ByteView bytes, std::uint64_t hash) {
 }
 
 Hashes hash_together(std::array<ByteView, kHashLanes> bytes, Hashes hashes) {
-  std::size_t common = SIZE_MAX;
-  for (std::size_t lane = 0; lane < kHashLanes; ++lane) {
+  for (std::size_t lane = 0; lane < kHashLanes; ++lane)
     hashes[lane] = mix64(hashes[lane] ^ bytes[lane].size());
-    common = std::min(common, bytes[lane].size() / kWordBytes * kWordBytes);
+  while (add_common_words(bytes, hashes)) {
   }
-  // In variables, because a compiler keeps an array in memory, which the bytes may alias.
-  auto [a, b, c, d] = hashes;
-  for (std::size_t at = 0; at < common; at += kWordBytes) {
-    a = add_word(a, bytes[0].data() + at);
-    b = add_word(b, bytes[1].data() + at);
-    c = add_word(c, bytes[2].data() + at);
-    d = add_word(d, bytes[3].data() + at);
-  }
-  return {add_words(a, bytes[0].subspan(common)), add_words(b, bytes[1].subspan(common)),
-          add_words(c, bytes[2].subspan(common)), add_words(d, bytes[3].subspan(common))};
+  for (std::size_t lane = 0; lane < kHashLanes; ++lane)
+    hashes[lane] = add_words(hashes[lane], bytes[lane]);
+  return hashes;
 }
 
 }  // namespace anchor

@@ -42,7 +42,7 @@ class CommandDecoder {
   void decode_ahead(raft::Index first, std::uint64_t most_bytes) {
     const raft::Log& log = replica_.raft.log();
     const raft::Index last =
-        std::min({first + (kHashLanes - 1), log.last_fitting(first, most_bytes),
+        std::min({first + (4 * kHashLanes - 1), log.last_fitting(first, most_bytes),
                   replica_.raft.commit_index()});
     ahead_.resize(last - first + 1);
     kv::ValueHasher hasher;

@@ -106,14 +106,10 @@ Result<std::vector<ItemRecord>> records_in(ByteView bytes, bool are_undos,
     if (!record) return std::unexpected(record.error());
     records.push_back(*std::move(record));
   }
-  // Values are hashed together only for the length of the shortest.
-  std::vector<ItemRecord*> plain;
-  for (ItemRecord& each : records) {
-    if (!each.value.dictionary) plain.push_back(&each);
-  }
-  std::ranges::sort(plain, {}, [](const ItemRecord* each) { return each->value.bytes.size(); });
   kv::ValueHasher hasher;
-  for (ItemRecord* each : plain) hasher.add(each->key, each->value.bytes, each->value.known_hash);
+  for (ItemRecord& each : records) {
+    if (!each.value.dictionary) hasher.add(each.key, each.value.bytes, each.value.known_hash);
+  }
   hasher.finish();
   return records;
 }

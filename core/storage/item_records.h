@@ -17,6 +17,8 @@ namespace anchor::storage {
 
 class ItemRecordWriter {
  public:
+  explicit ItemRecordWriter(std::size_t expected_bytes = 0) { bytes_.reserve(expected_bytes); }
+
   void add(const kv::Item& item);
   void add(const kv::Undo& undo);
 

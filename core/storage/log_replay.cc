@@ -78,7 +78,7 @@ bool LogReplay::replay_oldest() {
 // Hashing takes a third of a start's time if each value is hashed alone.
 void LogReplay::decode_ahead() {
   kv::ValueHasher hasher;
-  for (const raft::Entry& entry : tail_ | std::views::take(2 * kHashLanes)) {
+  for (const raft::Entry& entry : tail_ | std::views::take(4 * kHashLanes)) {
     if (options_.stop.before && entry.index >= *options_.stop.before) break;
     std::optional<kv::Command>& command = decoded_.emplace_back();
     kv::note_entry(entry.index.value());

@@ -120,7 +120,7 @@ void SnapshotWriter::take_contents() {
 
 SnapshotContent SnapshotWriter::keys() {
   if (!settings_.has(kv::Capability::kCompression)) return SnapshotItems{take_items(items_)};
-  ItemRecordWriter records;
+  ItemRecordWriter records(kSnapshotRecordBytes / 4 * 5);
   while (records.size() < kSnapshotRecordBytes && !items_.empty()) records.add(*take_front(items_));
   return SnapshotItemRecords{records.finish()};
 }
@@ -136,7 +136,7 @@ SnapshotContent SnapshotWriter::changes() {
     return SnapshotChanges{take_changes(+[](const kv::Change& change) { return change; })};
   if (!settings_.has(kv::Capability::kCompression))
     return SnapshotUndos{take_changes(kv::Undo::of)};
-  ItemRecordWriter records;
+  ItemRecordWriter records(kSnapshotRecordBytes / 4 * 5);
   while (records.size() < kSnapshotRecordBytes && !changes_.empty())
     records.add(kv::Undo::of(take_front(changes_)));
   return SnapshotUndoRecords{records.finish()};

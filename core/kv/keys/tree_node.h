@@ -91,13 +91,14 @@ struct Keys {
     low += 8 * (is_below(7) + is_below(15) + is_below(23));
     low += 2 * (is_below(low + 1) + is_below(low + 3) + is_below(low + 5));
     low += is_below(low);
+    // Long keys often have equal prefixes. The search among those should wait for memory only once.
+    std::size_t high = low;
+    for (; high < count && prefixes[high] == prefix; ++high) items[high].prefetch_with_key();
     // Every key here has the skipped bytes. This one is likely to be needed anyway.
     const std::string_view near = key_at(std::min(low, count - 1));
     const int order = key.substr(0, skipped).compare(near.substr(0, skipped));
     if (order != 0) return order < 0 ? 0 : count;
 
-    std::size_t high = low;
-    while (high < count && prefixes[high] == prefix) ++high;
     const auto below = [&](const ItemRef& item) {
       return after ? item->key_after(lead) <= key : item->key_after(lead) < key;
     };

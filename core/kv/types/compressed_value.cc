@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <functional>
 #include "core/base/crc32c.h"
 #include "core/kv/types/limits.h"
 
@@ -23,18 +24,24 @@ std::uint64_t hash_value(std::string_view key, ByteView plain) {
 
 void ValueHasher::add(std::string_view key, ByteView plain, std::uint64_t& result) {
   constexpr std::size_t kLeastBytes = 128;
-  if (plain.size() < kLeastBytes) return;
-  keys_[count_] = as_bytes(key);
-  values_[count_] = plain;
-  results_[count_] = &result;
-  if (++count_ == kHashLanes) finish();
+  if (plain.size() >= kLeastBytes) values_.push_back({as_bytes(key), plain, &result});
 }
 
+// A group takes the time of its longest value, so values of similar sizes go together.
 void ValueHasher::finish() {
-  if (count_ == 0) return;
-  const Hashes hashes = hash_together(values_, hash_together(keys_, {}));
-  for (std::size_t i = 0; i < count_; ++i) *results_[i] = hashes[i];
-  *this = {};
+  std::ranges::sort(values_, std::greater(), [](const Value& each) { return each.plain.size(); });
+  for (std::size_t first = 0; first < values_.size(); first += kHashLanes) {
+    const std::size_t count = std::min(kHashLanes, values_.size() - first);
+    std::array<ByteView, kHashLanes> keys;
+    std::array<ByteView, kHashLanes> plain;
+    for (std::size_t i = 0; i < count; ++i) {
+      keys[i] = values_[first + i].key;
+      plain[i] = values_[first + i].plain;
+    }
+    const Hashes hashes = hash_together(plain, hash_together(keys, {}));
+    for (std::size_t i = 0; i < count; ++i) *values_[first + i].result = hashes[i];
+  }
+  values_.clear();
 }
 
 Bytes CompressedValue::encode(std::string_view key, ByteView plain, std::uint32_t dictionary,

@@ -8,6 +8,7 @@
 #include <span>
 #include <string_view>
 
+#include <vector>
 #include "core/base/bytes.h"
 #include "core/base/hash.h"
 
@@ -62,16 +63,19 @@ std::uint64_t hash_value(std::string_view key, ByteView plain);
 // Computes hash_value() for several values together, which takes a third of the time.
 class ValueHasher {
  public:
-  // `result` is set by this call, a later one, or finish(). All arguments must be valid until then.
+  // `result` is set by finish(). All arguments must be valid until then.
   // A small value is not worth it, and gets no result.
   void add(std::string_view key, ByteView plain, std::uint64_t& result);
   void finish();
 
  private:
-  std::array<ByteView, kHashLanes> keys_{};
-  std::array<ByteView, kHashLanes> values_{};
-  std::array<std::uint64_t*, kHashLanes> results_{};
-  std::size_t count_ = 0;
+  struct Value {
+    ByteView key;
+    ByteView plain;
+    std::uint64_t* result;
+  };
+
+  std::vector<Value> values_;
 };
 
 // Returns the size of a command's value as clients see it.

@@ -127,6 +127,11 @@ class ItemRef {
   [[gnu::always_inline]] void prefetch() const {
     if (item_ != nullptr) __builtin_prefetch(item_);
   }
+  // Also loads the next line of the cache, in which a usual key ends. Requires: not null.
+  [[gnu::always_inline]] void prefetch_with_key() const {
+    __builtin_prefetch(item_);
+    __builtin_prefetch(reinterpret_cast<const char*>(item_) + 64);
+  }
 
  private:
   friend class Item;
