@@ -114,7 +114,12 @@ bool SnapshotSchedule::is_cheap(const ReplicaState& replica) const {
   const Duration rested = replica.now - *resting_since_;
   // The wait grows with the log, so it ends only if that grows by less than a quarter in each rest.
   const auto quarters = static_cast<std::int64_t>(4 * bytes_since_snapshot_ / (bytes + 1));
-  return quarters > 0 && rested >= std::max(kLeastRest, 10 * quarters * save_time);
+  // Right after a compaction, the snapshot is smallest, and the save holds no history that
+  // is about to be dropped. So if clients compact, the save waits for that during another quarter.
+  const bool awaits_compaction =
+      compaction_ != kv::Revision() && compaction_ == replica.store.compaction();
+  return quarters > (awaits_compaction ? 1 : 0) &&
+         rested >= std::max(kLeastRest, 10 * quarters * save_time);
 }
 
 // Before the first entry is applied there is no state to save, and no configuration to save with
@@ -129,7 +134,9 @@ std::optional<SnapshotSave> SnapshotSchedule::take_due(ReplicaState& replica) {
   if (save_time_ && replica.now - period_.begun > *save_time_) {
     period_ = {.begun = replica.now, .previous_bytes = period_.bytes};
   }
-  if (!wanted && !log_is_long_enough(replica)) return std::nullopt;
+  const bool is_due = wanted || log_is_long_enough(replica);
+  compaction_ = replica.store.compaction();
+  if (!is_due) return std::nullopt;
   saving_ = true;
   return state_to_save(replica);
 }

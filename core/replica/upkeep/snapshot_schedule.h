@@ -76,6 +76,7 @@ class SnapshotSchedule {
   std::optional<Instant> resting_since_;  // the last save's end, or the first step
   std::optional<Duration> save_time_;     // nullopt before this process has saved a snapshot
   Period period_;
+  kv::Revision compaction_;  // the store's, when take_due() last looked
   // Whether an operator has requested a snapshot that is not started yet.
   bool requested_ = false;
 };

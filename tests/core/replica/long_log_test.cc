@@ -232,6 +232,33 @@ TEST(LongLog, FirstSaveOfGrowingStateDoesNotWaitForItsSize) {
   EXPECT_TRUE(servers[1].take_snapshot_save());
 }
 
+TEST(LongLog, EarlySaveWaitsForNextCompaction) {
+  Replica::Options options;
+  options.snapshot_bytes = 100'000;
+  options.long_log_bytes = 1 << 30;
+  options.first_settings = {{"feature_level", kv::level_of(kv::Capability::kLongLog)}};
+  for (const bool compacts_again : {true, false}) {
+    Servers servers(1, options);
+    servers.elect(1);
+    const auto add_keys = [&](int count) {
+      while (count-- > 0) write(servers, std::to_string(servers[1].store().revision().value()));
+    };
+    const auto compact = [&] {
+      servers[1].ask(kv::Command(kv::Compact{servers[1].store().revision()}), 10s);
+      servers.settle();
+    };
+    add_keys(100);
+    servers[1].step({SnapshotAsked{}});
+    while (const auto save = servers[1].take_snapshot_save()) servers[1].step({saved(*save)});
+    compact();
+    servers[1].wait(30s);
+    add_keys(50);
+    EXPECT_FALSE(servers[1].take_snapshot_save());
+    compacts_again ? compact() : add_keys(60);
+    EXPECT_TRUE(servers[1].take_snapshot_save());
+  }
+}
+
 // The learner n2 joins a leader whose snapshot is followed by a long log.
 class LearnerAfterOldSnapshot : public testing::Test {
  protected:
