@@ -11,6 +11,7 @@
 #include <system_error>
 #include <utility>
 
+#include <memory>
 #include "core/base/assert.h"
 #include "core/storage/snapshot_directory.h"
 
@@ -78,15 +79,27 @@ Result<Bytes> SnapshotFiles::read(std::string_view name, std::uint64_t offset,
                                   std::size_t max_bytes) {
   Result<File> file = open_to_read(name);
   if (!file) return std::unexpected(file.error());
-  std::optional<NextPiece> next = std::exchange(next_piece_, std::nullopt);
-  const bool expected =
-      next && next->name == name && next->offset == offset && next->max_bytes == max_bytes;
-  Result<Bytes> piece = expected ? next->bytes.get() : read_uncached(*file, offset, max_bytes);
+  const bool expected = !next_pieces_.empty() && next_pieces_.front().name == name &&
+                        next_pieces_.front().offset == offset &&
+                        next_pieces_.front().max_bytes == max_bytes;
+  Result<Bytes> piece =
+      expected ? next_pieces_.front().bytes.get() : read_uncached(*file, offset, max_bytes);
+  expected ? next_pieces_.pop_front() : next_pieces_.clear();
   // Only the loading of a whole snapshot takes pieces of this size.
   constexpr std::size_t kLargePieceBytes = 1 << 20;
-  if (!piece || piece->size() < std::max(max_bytes, kLargePieceBytes)) return piece;
-  next_piece_.emplace(std::string(name), offset + max_bytes, max_bytes,
-                      std::async(read_uncached, *std::move(file), offset + max_bytes, max_bytes));
+  if (!piece || piece->size() < std::max(max_bytes, kLargePieceBytes)) {
+    next_pieces_.clear();
+    return piece;
+  }
+  // At a start, the log does not need the disk yet.
+  const std::size_t ahead = read_only_ ? 4 : 1;
+  const auto shared = std::make_shared<const File>(*std::move(file));
+  while (next_pieces_.size() < ahead) {
+    const std::uint64_t from = offset + (next_pieces_.size() + 1) * max_bytes;
+    next_pieces_.emplace_back(
+        std::string(name), from, max_bytes,
+        std::async([shared, from, max_bytes] { return read_uncached(*shared, from, max_bytes); }));
+  }
   return piece;
 }
 
@@ -100,7 +113,7 @@ Result<void> SnapshotFiles::create(std::string_view name) {
 }
 
 Result<void> SnapshotFiles::append(std::string_view name, ByteView bytes) {
-  next_piece_.reset();
+  next_pieces_.clear();
   return written(name).append(bytes);
 }
 
@@ -160,7 +173,7 @@ Result<File> SnapshotFiles::open_to_read(std::string_view name) {
 }
 
 void SnapshotFiles::close(std::string_view name) {
-  next_piece_.reset();
+  next_pieces_.clear();
   const auto found = written_.find(name);
   if (found != written_.end()) written_.erase(found);
 }

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include <list>
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/raft/types/raft_types.h"
@@ -59,7 +60,7 @@ class SnapshotFiles final : public storage::SnapshotFiles {
   Result<void> sync_directory() override;
 
  private:
-  // The piece after the last one that was read. Another thread reads it meanwhile.
+  // A piece after the last one that was read. Another thread reads it meanwhile.
   struct NextPiece {
     std::string name;
     std::uint64_t offset = 0;
@@ -82,7 +83,7 @@ class SnapshotFiles final : public storage::SnapshotFiles {
   bool read_only_ = false;
   // These files stay open, because a sync reports only the errors since a file was opened.
   std::map<std::string, UncachedWriter, std::less<>> written_;
-  std::optional<NextPiece> next_piece_;
+  std::list<NextPiece> next_pieces_;
 };
 
 }  // namespace anchor::io

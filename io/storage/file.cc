@@ -35,6 +35,13 @@ Result<std::optional<File>> File::open_if_exists(const std::string& path, int fl
   return std::unexpected(system_error("cannot open " + path, errno));
 }
 
+void prefetch_file(int descriptor, std::uint64_t offset, std::size_t bytes) {
+  // A size of zero would mean the rest of the file.
+  if (bytes == 0) return;
+  static_cast<void>(::posix_fadvise(descriptor, static_cast<off_t>(offset),
+                                    static_cast<off_t>(bytes), POSIX_FADV_WILLNEED));
+}
+
 Result<File> File::open(const std::string& path, int flags) {
   Result<std::optional<File>> file = open_if_exists(path, flags);
   if (!file) return std::unexpected(file.error());

@@ -22,6 +22,9 @@ Error::Kind kind_of_errno(int error_number, Error::Kind other = Error::Kind::kSy
 Error system_error(const std::string& what, int error_number,
                    Error::Kind kind = Error::Kind::kSystem);
 
+// Advises the kernel to read this part of a file into its cache, and does not wait for that.
+void prefetch_file(int descriptor, std::uint64_t offset, std::size_t bytes);
+
 // Modes of new files, which only their owner may read, and of new directories.
 inline constexpr mode_t kOwnerOnly = 0600;
 inline constexpr mode_t kDirectoryMode = 0750;

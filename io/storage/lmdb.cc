@@ -199,6 +199,10 @@ LmdbBucket LmdbTransaction::bucket(std::string_view name) const {
   assertion_failed(__FILE__, __LINE__, "the environment was opened with this bucket", name);
 }
 
+void LmdbTransaction::release_pages() const {
+  environment_.release_pages();
+}
+
 Result<Lmdb> Lmdb::open(const std::string& path, Mode mode, const std::vector<std::string>& buckets,
                         std::size_t map_bytes) {
   MDB_env* created = nullptr;
@@ -281,6 +285,23 @@ Result<void> Lmdb::view(const Body& body) const {
 void Lmdb::release_pages() const {
   // This is only advice to the kernel, so errors do not matter.
   if (map_ != nullptr) static_cast<void>(::madvise(map_, map_bytes_, MADV_DONTNEED));
+}
+
+void Lmdb::prefetch(std::vector<ByteView> values) const {
+  // One request with a gap is cheaper than two. The kernel may shorten a large one.
+  constexpr std::ptrdiff_t kGapBytes = 16 << 10;
+  constexpr std::ptrdiff_t kRequestBytes = 128 << 10;
+  mdb_filehandle_t file = -1;
+  if (map_ == nullptr || mdb_env_get_fd(environment_.get(), &file) != 0) return;
+  std::ranges::sort(values, {}, &ByteView::data);
+  for (auto next = values.begin(); next != values.end();) {
+    const std::byte* begin = next->data();
+    const std::byte* end = begin;
+    for (; next != values.end() && next->data() - end <= kGapBytes && end - begin < kRequestBytes;
+         ++next)
+      end = next->data() + next->size();
+    prefetch_file(file, begin - static_cast<const std::byte*>(map_), end - begin);
+  }
 }
 
 Result<void> Lmdb::run(unsigned flags, const std::function<Result<void>(MDB_txn*)>& body) const {

@@ -84,6 +84,8 @@ class LmdbTransaction {
  public:
   // Requires: the environment was opened with this bucket.
   LmdbBucket bucket(std::string_view name) const;
+  // See Lmdb::release_pages(). Items stay valid.
+  void release_pages() const;
 
  private:
   friend class Lmdb;
@@ -124,6 +126,8 @@ class Lmdb {
   // Releases the file's pages from this process's memory, where they would stay otherwise. Every
   // view and some updates do this too.
   void release_pages() const;
+  // Starts to read these values of a view from the disk, all at the same time.
+  void prefetch(std::vector<ByteView> values) const;
 
   // Closes the file. Afterwards this object may only be assigned to or destroyed.
   void close() { environment_.reset(); }

@@ -153,6 +153,10 @@ class TreeCheck {
     const Checked<std::vector<Node>> nodes = read_nodes(number, *page, leaf);
     if (!nodes) return std::unexpected(nodes.error());
     if (auto checked = check_keys(walk, number, *nodes, leaf, bounds); !checked) return checked;
+    if (!leaf && scan_ == nullptr) {
+      for (const Node& node : *nodes)
+        prefetch_file(file_.descriptor(), node.child * page_size_, page_size_);
+    }
     for (std::size_t i = 0; i < nodes->size(); ++i) {
       const Node& node = (*nodes)[i];
       const Bounds of_child{i == 0 ? bounds.low : node.key,

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include <ranges>
 #include "core/codec/format_versions.h"
 #include "core/storage/hard_state_file.h"
 
@@ -154,6 +155,8 @@ Result<std::vector<storage::StoredRecord>> read_records(const Lmdb& database, ra
       bytes += (*item)->value.size();
     }
     if (!item) return std::unexpected(item.error());
+    const auto values = std::views::values(found);
+    database.prefetch({values.begin(), values.end()});
     // In one buffer: the allocator would reuse many small ones for the store's items, and these
     // would then be scattered over the memory of several threads.
     Buffer buffer(bytes);

@@ -294,7 +294,7 @@ std::string LogStore::scan_database(LmdbScan& scan) const {
     if (scanned) return {};
     return failure(std::visit([](const auto& each) { return each.message; }, scanned.error()));
   });
-  return viewed || FilePlace(database_file_, path).is_lost() ? "" : viewed.error().message;
+  return viewed || database_is_lost() ? "" : viewed.error().message;
 }
 
 Result<void> LogStore::update(const Lmdb::Body& body) {
@@ -442,8 +442,7 @@ Result<void> LogStore::use_new_database() {
   database_.close();
   database_file_ = *std::move(file);
   Result<Lmdb> reopened = db::open_database(directory_, kDatabaseFile, Lmdb::Mode::kOpen);
-  if (FilePlace(database_file_, database_path()).is_lost())
-    return failure(database_path() + " has vanished", Error::Kind::kMissing);
+  if (database_is_lost()) return failure(database_path() + " has vanished", Error::Kind::kMissing);
   if (!reopened) return std::unexpected(reopened.error());
   database_ = *std::move(reopened);
   database_bytes_ = database_.used_bytes();
@@ -560,8 +559,7 @@ Result<void> LogStore::shrink_to(OfferedCopy offered) {
   }
   Shrunk shrunk{RemovedFile::hold(database_path())};
   Result<void> done = use_new_database();
-  const bool keeps_old =
-      !done && database_.is_open() && !FilePlace(database_file_, database_path()).is_lost();
+  const bool keeps_old = !done && database_.is_open() && !database_is_lost();
   if (done && offered.purges) done = retire_write_ahead_file();
   offered.result.set_value(done ? ShrinkResult(std::move(shrunk)) : std::unexpected(done.error()));
   return keeps_old ? db::remove_new_database(directory_) : done;
@@ -571,6 +569,10 @@ Result<void> LogStore::shrink_to(OfferedCopy offered) {
 
 std::string LogStore::database_path() const {
   return directory_ + "/" + std::string(kDatabaseFile);
+}
+
+bool LogStore::database_is_lost() const {
+  return FilePlace(database_file_, database_path()).is_lost();
 }
 
 void LogStore::note_places() {
@@ -620,7 +622,7 @@ Result<void> LogStore::renew_files() {
   postponed_.clear();
   // A closed database was being replaced, so the write-ahead file has nothing that it lacks.
   if (database_.is_open()) done = empty_write_ahead_file();
-  if (done && (!database_.is_open() || FilePlace(database_file_, database_path()).is_lost())) {
+  if (done && (!database_.is_open() || database_is_lost())) {
     done = db::write_whole_copy(directory_, database_file_);
     if (done) done = use_new_database();
   }

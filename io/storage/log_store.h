@@ -140,6 +140,7 @@ class LogStore {
   Result<void> break_on_error(Result<void> result);
 
   std::string database_path() const;
+  bool database_is_lost() const;
   void note_places();
   std::string find_missing() const;
   Result<void> renew_files();

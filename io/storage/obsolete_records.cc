@@ -59,7 +59,12 @@ Result<void> ObsoleteRecords::remove_some(const LmdbTransaction& transaction, st
       removed_ = last_;
       return {};
     }
-    if ((*first)->value.size() >= kLargeBytes) bytes += (*first)->value.size();
+    if ((*first)->value.size() >= kLargeBytes) {
+      bytes += (*first)->value.size();
+      // With each first page, the kernel maps at least 64 KiB around it.
+      constexpr std::uint64_t kMappedRecords = 256;
+      if (++large_removed_ % kMappedRecords == 0) transaction.release_pages();
+    }
     if (Result<void> erased = cursor->erase(); !erased) return erased;
   }
   return {};

@@ -47,6 +47,7 @@ class ObsoleteRecords {
   raft::Index stored_;
   raft::Index removed_;  // the records up to here are known to be gone
   Appended owed_{};      // since the last step of the removal
+  std::uint64_t large_removed_ = 0;
 };
 
 }  // namespace anchor::io
