@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include <optional>
 #include "core/base/time.h"
 #include "core/kv/commands/transaction.h"
 #include "core/kv/types/limits.h"
@@ -28,6 +29,8 @@ struct EtcdLimits {
   bool renews_tokens = true;
   // Cost of the bcrypt hashes of new passwords. Below 4 it counts as 4, and above 14 as 14.
   unsigned bcrypt_cost = 10;
+  // Threads that prepare large lists, and as many for large events. Default: answer_workers().
+  std::optional<std::size_t> workers{};
 };
 
 }  // namespace anchor::server

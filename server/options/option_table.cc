@@ -59,6 +59,7 @@ Result<void> set_io_threads(Options& options, std::string_view text) {
   const auto number = parse_number(text, 0, 64);
   if (!number) return std::unexpected(number.error());
   options.io_threads = *number;
+  options.etcd_limits.workers = answer_workers(std::max(usable_cores(), 2 * *number));
   return {};
 }
 

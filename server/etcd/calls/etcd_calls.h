@@ -44,9 +44,9 @@ class Calls {
       : http_(http),
         deny_(std::move(deny)),
         limits_(limits),
-        large_answers_(loop, kWaitingAnswers, server::answer_workers()),
+        large_answers_(loop, kWaitingAnswers, limits.workers.value_or(server::answer_workers())),
         scans_lane_(loop, io::WorkLane::Serves::kClients) {
-    for (std::size_t left = server::answer_workers(); left > 0; --left)
+    for (std::size_t left = limits.workers.value_or(server::answer_workers()); left > 0; --left)
       events_lanes_.emplace_back(loop, io::WorkLane::Serves::kClients);
   }
 
