@@ -155,6 +155,10 @@ std::string whole_snapshot(const storage::SnapshotMeta& meta, kv::Store store) {
 // Returns the dictionary for kAnchorRetiredDictionaryKey; null if there is none.
 kv::SharedDictionary dictionary_of_unexpanded(const kv::Store& store) {
   const kv::Compression& compression = store.compression();
+  const auto has_retired_items = [&](const kv::Compression::Held& held) {
+    return held.items > 0 && compression.is_retired(held.dictionary->number());
+  };
+  if (std::ranges::none_of(compression.held(), has_retired_items)) return nullptr;
   std::map<std::uint64_t, std::uint64_t> saved_bytes;  // by the dictionary's number
   for (auto at = store.tree().begin(); at.valid(); at.next()) {
     const kv::Item& item = *at.item();

@@ -293,5 +293,30 @@ TEST(EtcdRestore, SnapshotHasNoDictionaryIfEachValueHasItsForm) {
     EXPECT_NE(record.key, io::kAnchorRetiredDictionaryKey);
 }
 
+TEST(EtcdRestore, UnusableRetiredDictionaryHarmsNoValue) {
+  kv::Store store = kv::compressing_store();
+  for (std::uint64_t key = 0; key < 100; ++key)
+    store.apply(kv::json_put("/registry/secrets/" + std::to_string(key), key, 90'000));
+  const auto with_dictionary = [file = snapshot_of(store)](const std::string& dictionary) {
+    Buckets buckets;
+    for (const char* name : {"key", "meta", "lease", "members", "anchor", "anchorLeases"})
+      buckets[name] = records_in(file, name);
+    buckets["anchor"].push_back({std::string(io::kAnchorRetiredDictionaryKey), dictionary});
+    return database_of(buckets);
+  };
+  // zstd's magic number announces tables, which are missing.
+  for (const std::string& damaged :
+       {"\x37\xa4\x30\xec" + std::string(99, '\xff'), random_value(99)}) {
+    const kv::Store restored = restored_from(with_dictionary(damaged));
+    EXPECT_EQ(restored.compression().held().at(0).dictionary->bytes().text(), damaged);
+    EXPECT_EQ(restored.find("/registry/secrets/7")->copy_of_value(), json_value(90'000, 7));
+  }
+  const std::string file = with_dictionary(std::string(kv::Compression::kDictionaryBytes + 1, 'd'));
+  io::KeySet keys({});
+  const auto read = io::read_etcd(io::Bolt::open(file).value(), keys);
+  ASSERT_FALSE(read);
+  EXPECT_TRUE(read.error().message.contains("dictionary that is too large"));
+}
+
 }  // namespace
 }  // namespace anchor::cli::etcd_format_test

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "io/system/control_groups.h"
+#include "tests/cli/run_cli.h"
 #include "tests/cluster/harness/test_cluster.h"
 #include "tests/core/base/sample_values.h"
 
@@ -105,6 +106,17 @@ class MemoryLimit : public testing::Test {
     options.insert(options.end(), {"--disk-reserve", "1MiB", "--io-threads", "0"});
     node_.start(options);
   }
+  void start_with_data_that_fits_only_compressed() {
+    start("128M", {"--quota-bytes", "1GiB"});
+    ASSERT_TRUE(cluster_.wait_until_ready());
+    const auto put = [&](int key) {
+      return node_.put("/kv/" + std::to_string(key), std::string(1'000'000, 'v')).value().status;
+    };
+    for (int key = 0; key < 5; ++key) ASSERT_EQ(put(key), 200);
+    ASSERT_TRUE(
+        eventually([&] { return node_.get("/compression").value().body.contains("current"); }));
+    for (int key = 0; key < 150; ++key) ASSERT_EQ(put(key), 200);
+  }
 
   std::string group_;
   std::string limit_file_;
@@ -148,15 +160,7 @@ TEST_F(MemoryLimit, RefusesWritesWhateverTheQuota) {
 }
 
 TEST_F(MemoryLimit, CompressionIsSwitchedOffOnlyByForceIfDataWouldNotFit) {
-  start("128M", {"--quota-bytes", "1GiB"});
-  ASSERT_TRUE(cluster_.wait_until_ready());
-  const auto put = [&](int key) {
-    return node_.put("/kv/" + std::to_string(key), std::string(1'000'000, 'v')).value().status;
-  };
-  for (int key = 0; key < 5; ++key) ASSERT_EQ(put(key), 200);
-  ASSERT_TRUE(
-      eventually([&] { return node_.get("/compression").value().body.contains("current"); }));
-  for (int key = 0; key < 150; ++key) ASSERT_EQ(put(key), 200);
+  ASSERT_NO_FATAL_FAILURE(start_with_data_that_fits_only_compressed());
   const HttpAnswer refused = node_.put("/settings", R"({"compression": 0})").value();
   EXPECT_EQ(refused.status, 409);
   EXPECT_TRUE(refused.body.contains("to 143 MiB") && refused.body.contains("holds 64 MiB"))
@@ -164,6 +168,25 @@ TEST_F(MemoryLimit, CompressionIsSwitchedOffOnlyByForceIfDataWouldNotFit) {
   EXPECT_EQ(node_.put("/compression/excluded", R"({"excluded": [{"prefix": "1"}]})").value().status,
             200);
   EXPECT_EQ(node_.put("/settings?force=true", R"({"compression": 0})").value().status, 200);
+}
+
+TEST_F(MemoryLimit, SnapshotForEtcdFitsAlthoughCompressionIsOff) {
+  ASSERT_NO_FATAL_FAILURE(start_with_data_that_fits_only_compressed());
+  ASSERT_EQ(node_.put("/settings?force=true", R"({"compression": 0})").value().status, 200);
+  const std::string file = cluster_.path_of("etcd.db");
+  const auto saved =
+      cli::run_cli({"export", "--format", "etcd", "-o", file, "--endpoints", node_.http_address()});
+  ASSERT_EQ(saved.code, cli::ExitCode::kOk) << saved.error;
+  node_.kill();
+  fs::remove_all(disk_);
+  const auto restored = cli::run_cli({"snapshot", "restore", file, "--dir", disk_, "--id", "n1",
+                                      "--advertise", node_.peer_address()});
+  ASSERT_EQ(restored.code, cli::ExitCode::kOk) << restored.error;
+  start("128M");
+  ASSERT_TRUE(cluster_.wait_until_ready()) << node_.output();
+  for (int key = 0; key < 150; ++key)
+    ASSERT_TRUE(node_.get("/kv/" + std::to_string(key)).value().body ==
+                std::string(1'000'000, 'v'));
 }
 
 }  // namespace
