@@ -1,6 +1,7 @@
 #include "core/kv/keys/history.h"
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 #include <ranges>
 #include <utility>
@@ -217,6 +218,55 @@ std::size_t History::place_after(Revision revision) const {
 
 std::size_t History::first_after(Revision revision) const {
   return std::max(place_after(revision), dropped_) - dropped_;
+}
+
+// --- Searching by key ---------------------------------------------------------------------------
+
+std::size_t History::Chunk::find(std::size_t from, const KeyRange& range, std::size_t& work) const {
+  static_assert(kChunkSize - 1 <= UINT8_MAX);
+  if (by_key.empty()) {
+    std::array<std::string_view, kChunkSize> keys;
+    by_key.reserve(kChunkSize);
+    for (std::size_t at = 0; at < kChunkSize; ++at) {
+      const Change& change = changes[at].change;
+      // A compacted change may have released its items.
+      if (!change.before && !change.after) continue;
+      keys[at] = change.key();
+      by_key.push_back(static_cast<std::uint8_t>(at));
+    }
+    std::ranges::sort(by_key, {}, [&](std::uint8_t at) { return keys[at]; });
+    work += 2 * kChunkSize;
+  }
+  constexpr std::size_t kSearchWork = 8;
+  const auto first_from = [&](std::string_view key) {
+    work += kSearchWork;
+    return std::ranges::partition_point(
+        by_key, [&](std::uint8_t at) { return changes[at].change.key() < key; });
+  };
+  std::size_t first = kChunkSize;
+  auto next = first_from(range.start);
+  if (next == by_key.end() || !range.contains(changes[*next].change.key())) return first;
+  for (const auto end = range.end ? first_from(*range.end) : by_key.end(); next != end; ++next) {
+    if (*next >= from) first = std::min<std::size_t>(first, *next);
+  }
+  return first;
+}
+
+History::Skipped History::skip_outside(Span changes, const KeyRange& range,
+                                       std::size_t work_most) const {
+  // Fewer changes are not worth sorting a chunk.
+  constexpr std::size_t kFewChanges = kChunkSize / 4;
+  std::size_t at = changes.begin;
+  std::size_t work = 0;
+  while (at + kFewChanges <= changes.end && work < work_most) {
+    const std::size_t chunk = (dropped_ + at) / kChunkSize;
+    const std::size_t from = (dropped_ + at) % kChunkSize;
+    if (chunk >= full_.size()) break;
+    const std::size_t found = full_[chunk]->find(from, range, work);
+    at += found - from;
+    if (found < kChunkSize) break;
+  }
+  return {std::min(at, changes.end), work};
 }
 
 // --- Large revisions ----------------------------------------------------------------------------

@@ -141,6 +141,15 @@ class History {
   // Returns the changes whose keys are in the range. Requires: `run` is from rest_of_run().
   Span part_in(Span run, const KeyRange& range) const;
 
+  struct Skipped {
+    std::size_t end = 0;   // no earlier change is in the range; this one may or may not be
+    std::size_t work = 0;  // in examined changes
+  };
+  // Skips leading changes whose keys are outside the range, hundreds at a time, with about
+  // `work_most` at most. The first search sorts their keys for all later ones, also in copies of
+  // this history, so only one thread may call this function.
+  Skipped skip_outside(Span changes, const KeyRange& range, std::size_t work_most) const;
+
   class Excerpt;
   // Appends the changes to the excerpt. Takes constant time for every few hundred changes.
   void add_to(Excerpt& excerpt, Span changes) const;
@@ -181,8 +190,13 @@ class History {
   // Consecutive changes, with their sums.
   struct Chunk {
     explicit Chunk(std::vector<Kept> all);
+    // Returns the first position from `from` on whose key is in the range, or else kChunkSize. Adds
+    // to `work`. Requires: the chunk is full.
+    std::size_t find(std::size_t from, const KeyRange& range, std::size_t& work) const;
 
     std::vector<Kept> changes;
+    // The positions in the order of their keys. Empty until find() needs them.
+    mutable std::vector<std::uint8_t> by_key;
     std::uint64_t hash = 0;
     std::uint64_t size_bytes = 0;
     std::uint64_t undo_bytes = 0;
