@@ -21,7 +21,7 @@ check_disk_damage() {
 }
 
 check_compat() {
-  install_missing python3
+  install_missing python3 etcd-client jq
   install_for_earlier_releases
   build release compat anchorctl launcher
   exec tests/compat/run.sh "$@"

@@ -41,12 +41,15 @@ Result<void> add_setting(std::string_view word, Json& settings) {
 // Warns if backup agents may be unable to follow the change. Returns false if the user then
 // declines. Scripts are not asked.
 bool accepts_raise(const Json& changes, const Context& context) {
-  if (number_in(changes, "feature_level") != kv::level_of(kv::Capability::kCompression))
-    return true;
-  print_warning(
-      "backup agents of release 1ac75ca cannot follow feature level 6, and stop storing writes: "
-      "upgrade every 'anchorctl backup run' first, and every anchorctl that reads its backup",
-      context);
+  const std::uint64_t level = number_in(changes, "feature_level");
+  if (level <= kv::kLastPlainLevel) return true;
+  const std::string releases =
+      kv::level_has(level, kv::Capability::kFairLogins) ? "0.4.0 and older" : "1ac75ca";
+  print_warning("backup agents of release " + releases + " cannot follow feature level " +
+                    std::to_string(level) +
+                    ", and stop storing writes: upgrade every 'anchorctl backup run' first, and "
+                    "every anchorctl that reads its backup",
+                context);
   return !context.console.in_is_terminal ||
          confirmed("Raise the level? That cannot be undone.", context.console);
 }

@@ -1319,7 +1319,7 @@ paths:
         Returns the file of a snapshot, which is verified before the first byte is sent. The
         snapshot contains every write that was acknowledged before the request; without a quorum, it
         contains what this server has. If the connection ends early, the file is not a valid backup.
-        At feature level 6, a client that does not announce that level gets a snapshot of level 5.
+        A client that knows only a lower feature level than the cluster's gets a snapshot of that level.
       parameters:
         - $ref: '#/components/parameters/KnownLevel'
       responses:
@@ -3446,11 +3446,11 @@ components:
       description: >-
         Which commands can be used. All members must know them. Level 2 adds users and roles, level 3
         a data format with faster writes, level 4 the commands that clients of etcd need,
-        level 5 a log that may be as large as the data, and level 6 compressed values. The level can
-        never be lowered.
+        level 5 a log that may be as large as the data, level 6 compressed values, and level 7 a
+        fair limit on logins. The level can never be lowered.
       type: integer
       minimum: 1
-      maximum: 6
+      maximum: 7
     Settings:
       type: object
       additionalProperties: false

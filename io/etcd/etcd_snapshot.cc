@@ -177,10 +177,10 @@ BoltBucket anchor_bucket(const storage::SnapshotMeta& meta, kv::Store store) {
   store.drop_keys();
   store.skip_ahead(0);
   std::vector<BoltRecord> records{
-      {std::string(kAnchorStateKey), whole_snapshot(meta, store.without_compression())},
       {std::string(kAnchorNextLeaseKey), big_endian(next_lease.value())}};
-  if (store.settings().has(kv::Capability::kCompression))
-    records.push_back({std::string(kAnchorNewestStateKey), whole_snapshot(meta, store)});
+  const std::uint64_t newest = std::max(store.settings().feature_level, kv::kLastPlainLevel);
+  for (std::uint64_t level = kv::kLastPlainLevel; level <= newest; ++level)
+    records.push_back({anchor_state_key(level), whole_snapshot(meta, store.lowered_to(level))});
   if (retired) {
     records.push_back(
         {std::string(kAnchorRetiredDictionaryKey), std::string(retired->bytes().text())});
@@ -207,6 +207,10 @@ std::vector<BoltBucket> etcd_buckets_of(const storage::SnapshotMeta& meta, const
 }
 
 }  // namespace
+
+std::string anchor_state_key(std::uint64_t level) {
+  return level <= kv::kLastPlainLevel ? "state" : "state" + std::to_string(level);
+}
 
 struct EtcdSnapshotWriter::Parts {
   Parts(const storage::SnapshotMeta& meta, kv::Store state)

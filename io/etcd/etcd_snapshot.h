@@ -27,12 +27,10 @@ enum EtcdPermissionField { kEtcdType = 1, kEtcdFirstKey, kEtcdRangeEnd };
 // The buckets with what etcd has no place for (docs/reference/data-format.md). etcd ignores them.
 inline constexpr std::string_view kAnchorBucket = "anchor";
 inline constexpr std::string_view kAnchorLeasesBucket = "anchorLeases";
-// The keys in the first: a snapshot of anchor without keys and leases, and the next lease's id.
-inline constexpr std::string_view kAnchorStateKey = "state";
+// The keys in the first. A snapshot of anchor without keys and leases is stored for each level from
+// kv::kLastPlainLevel up to its own, so that older programs find one that they can read.
+std::string anchor_state_key(std::uint64_t level);
 inline constexpr std::string_view kAnchorNextLeaseKey = "nextLease";
-// From level 6 on, kAnchorStateKey has the state at level 5, for older programs, and this key has
-// it at its own level.
-inline constexpr std::string_view kAnchorNewestStateKey = "state6";
 // Present if values that should be plain are still compressed: the dictionary that saves the most
 // on them. The memory may not hold them without it.
 inline constexpr std::string_view kAnchorRetiredDictionaryKey = "retiredDictionary";

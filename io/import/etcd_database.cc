@@ -147,9 +147,11 @@ Result<void> read_anchor_part(const Bolt& database, EtcdOrigin origin, EtcdState
   if (!own) return std::unexpected(own.error());
   if (own->empty()) return {};
   storage::SnapshotReader reader;
-  const std::string_view key =
-      own->contains(kAnchorNewestStateKey) ? kAnchorNewestStateKey : kAnchorStateKey;
-  const Result<void> taken = reader.take(as_bytes((*own)[key]));
+  std::uint64_t level = kv::kFeatureLevel;
+  while (level > kv::kLastPlainLevel && !own->contains(anchor_state_key(level))) --level;
+  const auto stored = own->find(anchor_state_key(level));
+  if (stored == own->end()) return failure("anchor's part lacks the settings and users");
+  const Result<void> taken = reader.take(as_bytes(stored->second));
   const auto snapshot = taken ? reader.finish() : std::unexpected(taken.error());
   if (!snapshot) return failure("anchor's part cannot be read: " + snapshot.error().message);
   const Result<bool> outdated = has_etcd_run(database, *snapshot, origin);

@@ -212,7 +212,9 @@ Result<EtcdMemberData> read_etcd_member(const std::filesystem::path& folder) {
   const auto store = keys.to_store({.feature_level = kv::kFeatureLevel});
   if (!store) return error_at(path, store.error());
   // Each voter trains its own dictionary, or none. All then get the source's.
-  if (log.is_restored()) holdings->restored_digest = store->digest_before_compression();
+  // The digest covers the level, so all versions must use the same one.
+  if (log.is_restored())
+    holdings->restored_digest = store->lowered_to(kFirstTakeoverLevel).digest_before_compression();
   holdings->size = {store->size_bytes(), store->stored_bytes()};
   return EtcdMemberData{*std::move(file), *std::move(holdings), std::move(keys)};
 }

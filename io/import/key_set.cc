@@ -10,6 +10,15 @@
 #include "io/text/json_bytes.h"
 
 namespace anchor::io {
+namespace {
+
+// Returns the level that the users and leases of such a cluster need. Later levels have added
+// nothing to them.
+std::uint64_t level_of_records(const kv::Settings& settings) {
+  return std::min(settings.feature_level, kv::level_of(kv::Capability::kEtcdRules));
+}
+
+}  // namespace
 
 Result<void> KeySet::add(std::string_view key, std::string_view value,
                          const kv::Item::Fields& fields) {
@@ -92,7 +101,8 @@ kv::LeaseId KeySet::etcd_lease(std::int64_t etcd_id, std::uint64_t ttl_ms) {
 }
 
 bool KeySet::take_leases(kv::Leases leases) {
-  if (leases_.size() > 0 || without_users_ || !origin_ || level_ < origin_->settings.feature_level)
+  if (leases_.size() > 0 || without_users_ || !origin_ ||
+      level_ < level_of_records(origin_->settings))
     return false;
   leases_ = std::move(leases);
   return true;
@@ -141,7 +151,7 @@ Result<void> KeySet::check_access(const kv::Settings& settings) const {
   if (!access_) return std::unexpected(access_.error());
   if (access_->version() == 0) return {};
   const std::uint64_t level =
-      origin_ ? origin_->settings.feature_level : kv::level_of(kv::Capability::kEtcdUsers);
+      origin_ ? level_of_records(origin_->settings) : kv::level_of(kv::Capability::kEtcdUsers);
   if (settings.feature_level < level)
     return failure("the users and roles need feature level " + std::to_string(level));
   if (renaming_.strip.empty() && renaming_.prefix.empty()) return {};

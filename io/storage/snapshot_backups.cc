@@ -78,8 +78,8 @@ class FileVerification {
 // Checks a state in memory, and finds the size of its snapshot.
 class StateVerification {
  public:
-  StateVerification(storage::SnapshotMeta meta, kv::Store store, SnapshotBackups::Values values)
-      : meta_(std::move(meta)), store_(std::move(store)), values_(values) {}
+  StateVerification(storage::SnapshotMeta meta, kv::Store store, std::uint64_t level)
+      : meta_(std::move(meta)), store_(std::move(store)), level_(level) {}
 
   BackupOutcome step() {
     if (!writer_) return begin();
@@ -94,21 +94,20 @@ class StateVerification {
   BackupOutcome begin() {
     if (store_.digest() != store_.recomputed_digest())
       return failure("the data in memory is damaged");
-    if (values_ == SnapshotBackups::Values::kPlain) {
-      if (store_.access().has_etcd_names()) {
-        return failure(
-            "a snapshot of level 5 cannot hold the name of a user or role: use a newer anchorctl, "
-            "or send the header Anchor-Feature-Level: 6");
-      }
-      store_ = store_.without_compression();
+    if (!kv::level_has(level_, kv::Capability::kEtcdRules) && store_.access().has_etcd_names()) {
+      return failure(
+          "a snapshot of level 5 cannot hold the name of a user or role: use a newer anchorctl, "
+          "or send the header Anchor-Feature-Level: " +
+          std::to_string(kv::kFeatureLevel));
     }
+    store_ = store_.lowered_to(level_);
     writer_.emplace(meta_, store_);
     return std::nullopt;
   }
 
   const storage::SnapshotMeta meta_;
   kv::Store store_;
-  const SnapshotBackups::Values values_;
+  const std::uint64_t level_;
   std::optional<storage::SnapshotWriter> writer_;
 };
 
@@ -127,9 +126,10 @@ void SnapshotBackups::open(raft::LogPosition position, std::function<void(Result
   go_on(std::make_shared<Preparation>([file] { return file->step(); }, std::move(opened), sender));
 }
 
-void SnapshotBackups::open(const storage::SnapshotMeta& meta, const kv::Store& store, Values values,
-                           std::function<void(Result<Opened>)> opened, const Sender& sender) {
-  const auto state = std::make_shared<StateVerification>(meta, store, values);
+void SnapshotBackups::open(const storage::SnapshotMeta& meta, const kv::Store& store,
+                           std::uint64_t level, std::function<void(Result<Opened>)> opened,
+                           const Sender& sender) {
+  const auto state = std::make_shared<StateVerification>(meta, store, level);
   go_on(
       std::make_shared<Preparation>([state] { return state->step(); }, std::move(opened), sender));
 }

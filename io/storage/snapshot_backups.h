@@ -37,9 +37,6 @@ class SnapshotBackups {
   using Opened =
       std::variant<std::shared_ptr<const Backup>, NoSuchSnapshot, storage::DamagedSnapshot>;
 
-  // kPlain is for older programs: see kv::Store::without_compression().
-  enum class Values : std::uint8_t { kAsStored, kPlain };
-
   // `rests` must outlive all work.
   SnapshotBackups(uv_loop_t* loop, const SnapshotFiles& files, const Rests& rests)
       : files_(files.of_the_same_directory()),
@@ -52,8 +49,9 @@ class SnapshotBackups {
   void open(raft::LogPosition position, std::function<void(Result<Opened>)> opened,
             const Sender& sender = {});
   // Does the same for a state in memory, without the disk. The state is checked against its digest,
-  // and encoded twice, first for its size, so that only one piece is in memory.
-  void open(const storage::SnapshotMeta& meta, const kv::Store& store, Values values,
+  // and encoded twice, first for its size, so that only one piece is in memory. The snapshot has at
+  // most `level`: see kv::Store::lowered_to().
+  void open(const storage::SnapshotMeta& meta, const kv::Store& store, std::uint64_t level,
             std::function<void(Result<Opened>)> opened, const Sender& sender = {});
   // Reads the next piece.
   void read(std::shared_ptr<const Backup> backup, std::function<void(Result<std::string>)> done,

@@ -27,8 +27,7 @@ std::expected<SnapshotRequest, ApiError> parse_backup_request(const io::HttpRequ
                                                               const HttpTarget& /*target*/) {
   const auto level = known_level_of(request);
   if (!level) return std::unexpected(level.error());
-  return SnapshotRequest{.wants_file = true,
-                         .reads_compression = kv::level_has(*level, kv::Capability::kCompression)};
+  return SnapshotRequest{.wants_file = true, .known_level = *level};
 }
 
 io::HttpResponse render_snapshot(const SnapshotRequest& request,

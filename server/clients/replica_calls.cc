@@ -50,7 +50,7 @@ void ReplicaCalls::take(const WatchRequest& request, io::HttpTicket ticket, cons
 // a quorum the read fails, and the snapshot has what this server knows.
 void ReplicaCalls::take(const SnapshotRequest& asked, io::HttpTicket ticket, const Caller& caller) {
   node_.catch_up([this, asked, ticket, caller](bool caught_up) {
-    const SnapshotRequest request{asked.wants_file, !caught_up, asked.reads_compression};
+    const SnapshotRequest request{asked.wants_file, !caught_up, asked.known_level};
     const auto answer = [this, request, ticket](const SnapshotRequests::Answer& snapshot) {
       http_.respond(ticket, render_snapshot(request, snapshot));
     };

@@ -96,10 +96,12 @@ Result<void> store_mark(const io::DataDirectory& directory, const EtcdHoldings& 
 
 Result<io::OpenedLogStore> store_source(const Options& options, const io::DataDirectory& directory,
                                         std::unique_ptr<io::EtcdMemberData> data,
-                                        const TakeoverPlan& plan) {
+                                        const TakeoverPlan& plan, std::uint64_t highest_level) {
   // The revision stays, as after a restore of etcd's own.
   if (data->keys.origin()) data->keys.skip_ids(io::kRecoveryGap);
-  auto store = data->keys.to_store(settings_for(options, data->keys));
+  kv::Settings settings = settings_for(options, data->keys);
+  settings.feature_level = std::min(settings.feature_level, highest_level);
+  auto store = data->keys.to_store(settings);
   if (!store) return std::unexpected(store.error());
   if (auto marked = store_mark(directory, data->holdings, plan); !marked)
     return std::unexpected(marked.error());

@@ -27,7 +27,7 @@ Result<void> store_mark(const io::DataDirectory& directory, const EtcdHoldings& 
 // Makes the directory that of the source. Requires: all other voters have marked theirs.
 Result<io::OpenedLogStore> store_source(const Options& options, const io::DataDirectory& directory,
                                         std::unique_ptr<io::EtcdMemberData> data,
-                                        const TakeoverPlan& plan);
+                                        const TakeoverPlan& plan, std::uint64_t highest_level);
 
 // Gives the folder its final mark, if there is a folder. Call when the server has left etcd for
 // good.

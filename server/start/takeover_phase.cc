@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include <algorithm>
 #include "core/base/text.h"
 #include "server/process/system.h"
 #include "server/start/etcd_directory.h"
@@ -72,6 +73,13 @@ void TakeoverPhase::step() {
   timer_.start(takeover_.deadline() - now);
 }
 
+void TakeoverPhase::replied(const std::string& address, const Result<Standing>& reply) {
+  const auto* voter = reply ? std::get_if<EtcdStanding>(&*reply) : nullptr;
+  // Only version 0.4.0 does not report the end of its log.
+  if (voter != nullptr && !voter->holdings.log_end) has_older_voter_ = true;
+  carry_out(takeover_.replied(address, reply));
+}
+
 void TakeoverPhase::carry_out(Takeover::Output output) {
   if (output.mark) {
     exit_unless_stored(log(), store_mark(server().directory, holdings_, *output.mark));
@@ -83,7 +91,7 @@ void TakeoverPhase::carry_out(Takeover::Output output) {
     server().transport.call_standing(
         address, kStandingTimeout,
         [this, address, alive = std::weak_ptr(alive_)](const Result<Standing>& reply) {
-          if (!alive.expired() && !over_) carry_out(takeover_.replied(address, reply));
+          if (!alive.expired() && !over_) replied(address, reply);
         });
   }
   if (!output.outcome) return;
@@ -110,9 +118,12 @@ void TakeoverPhase::finish(const Takeover::Create& outcome) {
   lock_directory();
   log().info("all voters have answered, and this member has the newest database");
   log_notes();
+  const std::uint64_t level =
+      has_older_voter_ ? io::kFirstTakeoverLevel
+                       : std::max(server().options.feature_level, io::kFirstTakeoverLevel);
   opener_.open(
-      [this, plan = outcome.plan] {
-        return store_source(server().options, server().directory, std::move(data_), plan);
+      [this, plan = outcome.plan, level] {
+        return store_source(server().options, server().directory, std::move(data_), plan, level);
       },
       [this](const io::OpenedLogStore& opened) {
         log().info("took over from etcd",

@@ -28,6 +28,7 @@ class TakeoverPhase final : public Phase {
   // Returns what the server waits for.
   std::string progress() const;
   void step();
+  void replied(const std::string& address, const Result<Standing>& reply);
   void carry_out(Takeover::Output output);
   void finish(const Takeover::Create& outcome);
   void finish(const Takeover::Follow& outcome);
@@ -41,6 +42,7 @@ class TakeoverPhase final : public Phase {
   const bool ignores_force_;
   const std::string shortage_;
   Takeover takeover_;
+  bool has_older_voter_ = false;
   bool over_ = false;
   bool must_join_ = false;
   std::optional<std::string> refusal_;

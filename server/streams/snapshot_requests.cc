@@ -63,9 +63,8 @@ void SnapshotRequests::turn() {
   if (!waiting_.empty() && !node_.files().are_missing()) serve_from_file();
 }
 
-bool SnapshotRequests::needs_plain_values(const SnapshotRequest& request) const {
-  return request.wants_file && !request.reads_compression &&
-         node_.settings().has(kv::Capability::kCompression);
+bool SnapshotRequests::needs_lower_level(const SnapshotRequest& request) const {
+  return request.wants_file && request.known_level < node_.settings().feature_level;
 }
 
 // A server need not write a file only to read it again. The download keeps the values that are
@@ -73,12 +72,14 @@ bool SnapshotRequests::needs_plain_values(const SnapshotRequest& request) const 
 bool SnapshotRequests::is_faster_from_memory(const Waiting& waiting) const {
   const std::vector<raft::SnapshotFile>& files = node_.raft().state().snapshots.all();
   const bool has_file = !files.empty() && files.back().position.index >= waiting.committed;
-  if (!waiting.request.reads_compression || has_file || memory_claim_.use_count() > 1) return false;
+  if (waiting.request.known_level <= kv::kLastPlainLevel || has_file ||
+      memory_claim_.use_count() > 1)
+    return false;
   const MemoryWatch& memory = node_.memory().watch();
   return memory.resident_bytes() + node_.store().snapshot_bytes() < memory.budget().ample_bytes();
 }
 
-// A request that needs plain values and still waits is ahead of the state, and so of every file.
+// A request that needs a lower level and still waits is ahead of the state, and so of every file.
 void SnapshotRequests::serve_from_file() {
   const std::vector<raft::SnapshotFile>& files = node_.raft().state().snapshots.all();
   if (!files.empty()) {
@@ -90,8 +91,8 @@ void SnapshotRequests::serve_from_file() {
   }
   if (waiting_.empty()) return;
   if (node_.raft().commit_index() == raft::Index()) return refuse_all(nothing_committed());
-  const auto is_plain = [this](const Waiting& each) { return needs_plain_values(each.request); };
-  if (std::ranges::all_of(waiting_, is_plain)) return;
+  const auto is_older = [this](const Waiting& each) { return needs_lower_level(each.request); };
+  if (std::ranges::all_of(waiting_, is_older)) return;
   if (const auto error = obstacle_to_save(node_.snapshots())) return refuse_all(*error);
   // After a start, the log is applied in many steps. A snapshot before the last one is too old.
   const raft::Index wanted = std::ranges::max(waiting_, {}, &Waiting::committed).committed;
@@ -107,16 +108,15 @@ void SnapshotRequests::serve_from_memory() {
   if (has_no_files && node_.raft().commit_index() == raft::Index())
     return refuse_all(nothing_committed());
   for (Waiting& each : std::exchange(waiting_, {})) {
-    const bool plain = needs_plain_values(each.request);
-    const bool from_memory = has_no_files || plain || is_faster_from_memory(each);
+    const bool from_memory =
+        has_no_files || needs_lower_level(each.request) || is_faster_from_memory(each);
     if (has_no_files && !each.request.wants_file) {
       refuse(each, snapshot_not_saved());
     } else if (!from_memory || applied < std::max(each.committed, raft::Index(1))) {
       waiting_.push_back(each);
     } else {
-      using enum io::SnapshotBackups::Values;
       each.memory_claim = memory_claim_;
-      backups_.open(node_.files().meta_of_state(), node_.store(), plain ? kPlain : kAsStored,
+      backups_.open(node_.files().meta_of_state(), node_.store(), each.request.known_level,
                     when_opened(each), each.caller.sender);
     }
   }

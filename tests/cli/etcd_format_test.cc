@@ -75,6 +75,18 @@ Result<kv::Store> imported(const std::string& file, io::KeySet::Renaming renamin
   return keys.to_store(keys.origin() ? keys.origin()->settings : kv::Settings{.feature_level = 5});
 }
 
+using Levels = std::map<std::string, std::uint64_t>;
+
+// Returns the feature level of each state in anchor's bucket.
+Levels levels_in(const std::string& file) {
+  Levels levels;
+  for (const auto& [key, value] : records_in(file, "anchor")) {
+    if (storage::SnapshotReader reader; key.starts_with("state") && reader.take(as_bytes(value)))
+      levels[key] = reader.finish().value().store.settings().feature_level;
+  }
+  return levels;
+}
+
 TEST(BoltWriter, KeepsRecordsOfAllSizes) {
   Random random(1);
   for (const std::size_t count : {0, 1, 2, 3, 100, 20'000}) {
@@ -123,6 +135,21 @@ TEST_F(EtcdFormat, RestoresAllButTheHistory) {
   EXPECT_EQ(restored.sessions().next_id(), kv::SessionId(2));
 }
 
+TEST_F(EtcdFormat, KeepsLevel7AndHasStateForEachOlderProgram) {
+  const std::string file = snapshot_of(kv::at_level(7, store_));
+  EXPECT_EQ(levels_in(file), (Levels{{"state", 5}, {"state6", 6}, {"state7", 7}}));
+  EXPECT_EQ(imported(file).value().settings().feature_level, 7U);
+}
+
+TEST_F(EtcdFormat, UsersAndLeasesOfLevel7FitLevel6) {
+  const std::string file = snapshot_of(kv::at_level(7, store_));
+  io::KeySet keys({}, 6);
+  ASSERT_TRUE(io::read_etcd(io::Bolt::open(file).value(), keys));
+  const kv::Store older = keys.to_store({.feature_level = 6}).value();
+  EXPECT_EQ(older.access().digest(), store_.access().digest());
+  EXPECT_EQ(older.leases().table().digest(), store_.leases().table().digest());
+}
+
 TEST_F(EtcdFormat, HasPlainValuesAndNoDictionaryButKeepsExcludedPrefixes) {
   kv::Store store = kv::compressing_store();
   store.apply(kv::compressed_for(store, kv::Command(kv::json_put("a"))));
@@ -130,13 +157,9 @@ TEST_F(EtcdFormat, HasPlainValuesAndNoDictionaryButKeepsExcludedPrefixes) {
   store.apply(kv::Command(kv::ChangeCompression{std::vector<std::string>{"secret/"}}));
   ASSERT_TRUE(store.find("a")->is_compressed());
   const std::string file = snapshot_of(store);
-  std::map<std::string, std::uint64_t> levels;
-  for (const auto& [key, value] : records_in(file, "anchor")) {
-    EXPECT_FALSE(value.contains(dictionary.text()));
-    if (storage::SnapshotReader reader; key.starts_with("state") && reader.take(as_bytes(value)))
-      levels[key] = reader.finish().value().store.settings().feature_level;
-  }
-  EXPECT_EQ(levels, (std::map<std::string, std::uint64_t>{{"state", 5}, {"state6", 6}}));
+  for (const auto& record : records_in(file, "anchor"))
+    EXPECT_FALSE(record.value.contains(dictionary.text()));
+  EXPECT_EQ(levels_in(file), (Levels{{"state", 5}, {"state6", 6}}));
   const kv::Store back = imported(file).value();
   EXPECT_EQ(as_text(back.find("a")->stored_value()), kv::json_put("a").value.text());
   EXPECT_EQ(back.compression().rules().excluded, std::vector<std::string>{"secret/"});

@@ -38,6 +38,14 @@ TEST(Settings, WarnsOfOlderAgentsBeforeLevel6AndAsksOnlyOnATerminal) {
   EXPECT_EQ(run_cli({"settings", "feature_level=5", "--endpoints", node.endpoint()}).error, "");
 }
 
+TEST(Settings, WarnsOfAllOlderAgentsBeforeLevel7) {
+  FakeNode node(response(200, "{}"));
+  const CliResult result =
+      run_cli({"settings", "feature_level=7", "--endpoints", node.endpoint()}, "");
+  EXPECT_TRUE(result.error.contains("0.4.0 and older cannot follow feature level 7"))
+      << result.error;
+}
+
 TEST(Settings, RefusesInvalidSettings) {
   for (const char* word : {"quota_bytes", "=5", "quota_bytes=much", "session_ttl_ms=5MiB"}) {
     EXPECT_EQ(run_cli({"settings", word}).code, ExitCode::kUsage) << word;

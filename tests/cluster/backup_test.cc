@@ -113,7 +113,7 @@ TEST_F(BackupOfAServer, ContainsAllAcknowledgedWrites) {
   for (const std::string value : {"second", "third"}) {
     ASSERT_EQ(asked.put("/kv/a", value)->status, 200);
     const auto backup =
-        asked.request(HttpMethod::kGet, "/backup", {.header_lines = "Anchor-Feature-Level: 6\r\n"});
+        asked.request(HttpMethod::kGet, "/backup", {.header_lines = "Anchor-Feature-Level: 7\r\n"});
     ASSERT_TRUE(backup);
     ASSERT_EQ(backup->status, 200) << backup->body;
     EXPECT_EQ(backup->header("Content-Type"), "application/octet-stream");
@@ -125,6 +125,14 @@ TEST_F(BackupOfAServer, ContainsAllAcknowledgedWrites) {
               std::to_string(snapshot->store.revision().value()));
     EXPECT_EQ(backup->header("Anchor-Digest"), asked.status()->at("digest").get<std::string>());
   }
+}
+
+TEST_F(BackupOfAServer, HasTheLevelOfAnOlderClientAlthoughANewerFileExists) {
+  const Node& asked = follower();
+  ASSERT_EQ(asked.request(HttpMethod::kPost, "/snapshot", {}).value().status, 200);
+  const auto backup =
+      asked.request(HttpMethod::kGet, "/backup", {.header_lines = "Anchor-Feature-Level: 6\r\n"});
+  EXPECT_EQ(read(backup.value()).value().store.settings().feature_level, 6U);
 }
 
 // The backup is larger than the output that a server buffers for a client.

@@ -248,7 +248,7 @@ TEST_F(Compatibility, OpensDataDirectoryOfReleasedServer) {
 
 // --- The released anchorctl ---------------------------------------------------------------------
 
-// A server of this version at level 6, with compressed values.
+// A server of this version at its newest level, with compressed values.
 class ReleasedAnchorctl : public testing::Test {
  protected:
   void SetUp() override {
@@ -291,9 +291,21 @@ TEST_F(ReleasedAnchorctl, SavesAndRestoresAllValues) {
   ASSERT_TRUE(keys.contains("the same in every object"));
   const std::string file = cluster_.path_of("saved");
   run({"snapshot", "save", file});
+  const auto saved = nlohmann::json::parse(run({"snapshot", "inspect", file, "-o", "json"}));
+  EXPECT_EQ(saved.at("settings").at("feature_level"), released_level());
   const std::string restored = cluster_.path_of("restored");
   run({"snapshot", "restore", file, "--dir", restored, "--id", "r", "--advertise", "127.0.0.1:1"});
   EXPECT_EQ(run({"-q", "export", "--from", restored}), keys);
+}
+
+TEST_F(ReleasedAnchorctl, ReadsSnapshotForEtcd) {
+  const std::string file = cluster_.path_of("etcd.db");
+  cluster::Process exporter(
+      {"export", "--format", "etcd", "-o", file, "--endpoints", cluster_[0].http_address()},
+      output_path_, cluster::Surroundings{.program = program_path("anchorctl")});
+  ASSERT_EQ(exporter.wait(), Ended{.exit_code = 0}) << output();
+  const std::string keys = run({"export"});
+  EXPECT_EQ(run({"-q", "export", "--from", file}), keys);
 }
 
 TEST_F(ReleasedAnchorctl, AgentStoresAllValuesOrSaysThatItIsTooOld) {

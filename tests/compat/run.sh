@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs build/compat with a released server, and a test with its backup agent.
+# Runs build/compat with a released server, a takeover beside it, and tests of its backup agent.
 # Takes the argument of released.sh.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -12,8 +12,11 @@ run_tests() { ANCHOR_RELEASED=$program timeout --foreground --verbose 600 build/
 # The tests of a released anchorctl need its backups, which earlier releases lack.
 if [[ $("${program}ctl" --help 2>/dev/null) == *continuously* ]]; then
   run_tests
-  suite=BesideLaterAgent
-  [[ $("${program}ctl" --version) != 'anchorctl 0.1.0'* ]] || suite=BesideFirstAgent
+  suite=BesideFirstAgent
+  if [[ $("${program}ctl" --version) != 'anchorctl 0.1.0'* ]]; then
+    suite=BesideLaterAgent
+    ANCHOR_RELEASED=$program tests/compat/takeover.sh build
+  fi
   RELEASED_ANCHORCTL=${program}ctl exec tests/backup/run.sh build released_agent.$suite
 fi
 run_tests --gtest_filter='-ReleasedAnchorctl.*'

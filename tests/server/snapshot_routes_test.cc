@@ -5,14 +5,14 @@
 namespace anchor::server::snapshot_routes_test {
 namespace {
 
-TEST(BackupRoutes, OnlyClientsThatAnnounceLevel6GetCompressedValues) {
-  const auto reads_compression = [](const Headers& headers) {
-    return std::get<SnapshotRequest>(parse(kGet, "/backup", headers)).reads_compression;
+TEST(BackupRoutes, ClientKnowsTheAnnouncedLevelAndAtLeast5) {
+  const auto known_level = [](const Headers& headers) {
+    return std::get<SnapshotRequest>(parse(kGet, "/backup", headers)).known_level;
   };
-  EXPECT_FALSE(reads_compression({}));
-  EXPECT_FALSE(reads_compression({{"Anchor-Feature-Level", "5"}}));
-  EXPECT_TRUE(reads_compression({{"anchor-feature-level", "6"}}));
-  EXPECT_TRUE(reads_compression({{"Anchor-Feature-Level", "99"}}));
+  EXPECT_EQ(known_level({}), 5U);
+  EXPECT_EQ(known_level({{"Anchor-Feature-Level", "4"}}), 5U);
+  EXPECT_EQ(known_level({{"anchor-feature-level", "6"}}), 6U);
+  EXPECT_EQ(known_level({{"Anchor-Feature-Level", "99"}}), 99U);
 }
 
 TEST(BackupRoutes, AgentWithoutHeaderKnowsLevel5) {

@@ -202,7 +202,9 @@ CommandResult Store::log_in(const LogIn& command, const Caller& caller) {
   if (!settings_.has(Capability::kRenewedLogins)) {
     return LoggedIn{logins_.add(command, caller, Logins::Order::kByAge)};
   }
-  if (command.renews == 0) return LoggedIn{logins_.add(command, caller, Logins::Order::kByExpiry)};
+  const auto order =
+      settings_.has(Capability::kFairLogins) ? Logins::Order::kByShare : Logins::Order::kByExpiry;
+  if (command.renews == 0) return LoggedIn{logins_.add(command, caller, order)};
   if (!logins_.renew(command, caller)) return Denied();
   return LoggedIn{command.renews};
 }
@@ -310,12 +312,12 @@ std::uint64_t Store::digest_before_compression() const {
   return store.digest();
 }
 
-Store Store::without_compression() const {
+Store Store::lowered_to(std::uint64_t level) const {
+  ANCHOR_ASSERT(level >= kLastPlainLevel);
   Store store = *this;
-  store.settings_.feature_level =
-      std::min(settings_.feature_level, level_of(Capability::kCompression) - 1);
-  if (!access_.has_added_root_role()) return store;
-  // Below that level the role always exists, and has no record.
+  store.settings_.feature_level = std::min(settings_.feature_level, level);
+  if (store.settings_.has(Capability::kEtcdRules) || !access_.has_added_root_role()) return store;
+  // Without that capability the role always exists, and has no record.
   std::vector<ItemRef> records;
   for (auto at = access_.records().begin(); at.valid(); at.next()) {
     if (at.item()->key() != "role/" + std::string(kRootRole)) records.push_back(at.item());

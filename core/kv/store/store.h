@@ -43,9 +43,9 @@ class Store : public StoreState {
   // Drops the keys, their history, the leases and the dictionaries, but keeps the users and the
   // settings. The state is then that of no other replica, and must be replaced.
   void drop_keys();
-  // Returns this state at the last level without Capability::kCompression, or at its own if that is
-  // lower. It serves only to write a snapshot for older programs, whose values are then plain.
-  Store without_compression() const;
+  // Returns this state at `level`, or at its own if that is lower. It serves only to write a
+  // snapshot for older programs. Requires: `level` is at least kLastPlainLevel.
+  Store lowered_to(std::uint64_t level) const;
   // Returns the digest that this state would have if there had never been a dictionary.
   std::uint64_t digest_before_compression() const;
 

@@ -5,7 +5,7 @@
 namespace anchor::kv {
 
 // The newest feature level that this version knows.
-inline constexpr std::uint64_t kFeatureLevel = 6;
+inline constexpr std::uint64_t kFeatureLevel = 7;
 
 // What a cluster may do only from some feature level on, because older servers cannot.
 enum class Capability : std::uint8_t {
@@ -46,6 +46,8 @@ enum class Capability : std::uint8_t {
   kCompression,
   // The setting etcd_rules, and the names and changes of users and roles that it allows.
   kEtcdRules,
+  // If the table of logins is full, the user who holds the most loses one.
+  kFairLogins,
 };
 
 // Returns the first level with the capability. The result is frozen once a release has that level.
@@ -73,10 +75,15 @@ constexpr std::uint64_t level_of(Capability capability) {
       return 5;
     case Capability::kCompression:
     case Capability::kEtcdRules:
+      return 6;
+    case Capability::kFairLogins:
       break;
   }
-  return 6;
+  return 7;
 }
+
+// The last level whose snapshots have only plain values.
+inline constexpr std::uint64_t kLastPlainLevel = level_of(Capability::kCompression) - 1;
 
 constexpr bool level_has(std::uint64_t level, Capability capability) {
   return level >= level_of(capability);

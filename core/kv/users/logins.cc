@@ -1,5 +1,6 @@
 #include "core/kv/users/logins.h"
 
+#include <initializer_list>
 #include <utility>
 
 #include "core/kv/users/access.h"
@@ -7,11 +8,15 @@
 namespace anchor::kv {
 namespace {
 
-std::string expiry_key(std::uint64_t expires_s, std::uint64_t number) {
+std::string login_index_key(std::initializer_list<std::uint64_t> numbers) {
   std::string key;
-  append_number(key, expires_s);
-  append_number(key, number);
+  for (const std::uint64_t number : numbers) append_number(key, number);
   return key;
+}
+
+std::uint64_t last_number_in_key(const Tree::Cursor& at) {
+  const std::string_view key = at.item()->key();
+  return number_at(key.substr(key.size() - kNumberBytes));
 }
 
 }  // namespace
@@ -20,10 +25,10 @@ std::uint64_t Logins::add(const LogIn& login, const Caller& caller, Order order)
   constexpr int kDroppedPerLogin = 16;
   for (int dropped = 0; dropped < kDroppedPerLogin && table_.size() > 0; ++dropped) {
     const std::uint64_t first =
-        order == Order::kByAge ? NumberedTable::number_of(*table_.tree().begin().item())
-                               : number_at(by_expiry_.begin().item()->key().substr(kNumberBytes));
-    if (table_.size() < kMaxCount && expires_s(first) > login.now_s) break;
-    drop(first);
+        last_number_in_key((order == Order::kByAge ? table_.tree() : by_expiry_).begin());
+    const bool has_expired = expires_s(first) <= login.now_s;
+    if (!has_expired && table_.size() < kMaxCount) break;
+    drop(!has_expired && order == Order::kByShare ? first_of_largest_share() : first);
   }
   const std::uint64_t number = table_.take_number();
   store(number, login, caller);
@@ -43,12 +48,45 @@ void Logins::store(std::uint64_t number, const LogIn& login, const Caller& calle
   append_number(value, login.expires_s);
   append_number(value, caller.credential);
   table_.set(number, value + login.token_hash, {.owner = caller.user});
-  by_expiry_.put(Item::create(expiry_key(login.expires_s, number), {}, {}));
+  index(number);
+}
+
+void Logins::index(std::uint64_t number) {
+  const UserId user = user_of(number);
+  const std::uint64_t expiry = expires_s(number);
+  const std::size_t count = count_of(user);
+  by_expiry_.put(Item::create(login_index_key({expiry, number}), {}, {}));
+  by_user_.put(Item::create(login_index_key({user.value(), expiry, number}), {}, {}));
+  recount(user, count, count + 1);
 }
 
 void Logins::drop(std::uint64_t number) {
-  by_expiry_.erase(expiry_key(expires_s(number), number));
+  const UserId user = user_of(number);
+  const std::uint64_t expiry = expires_s(number);
+  const std::size_t count = count_of(user);
+  by_expiry_.erase(login_index_key({expiry, number}));
+  by_user_.erase(login_index_key({user.value(), expiry, number}));
+  recount(user, count, count - 1);
   table_.erase(number);
+}
+
+UserId Logins::user_of(std::uint64_t number) const {
+  return Ownership::of(**table_.find(number)).owner;
+}
+
+std::size_t Logins::count_of(UserId user) const {
+  const std::string after_all = login_index_key({user.value(), UINT64_MAX, UINT64_MAX, 0});
+  return by_user_.rank(after_all) - by_user_.rank(login_index_key({user.value()}));
+}
+
+void Logins::recount(UserId user, std::size_t before, std::size_t after) {
+  if (after > 0) shares_.put(Item::create(login_index_key({after, user.value()}), {}, {}));
+  shares_.erase(login_index_key({before, user.value()}));
+}
+
+std::uint64_t Logins::first_of_largest_share() const {
+  const std::uint64_t user = last_number_in_key(shares_.last());
+  return last_number_in_key(by_user_.lower_bound(login_index_key({user})));
 }
 
 std::uint64_t Logins::expires_s(std::uint64_t number) const {
@@ -75,7 +113,7 @@ bool Logins::restore(ItemRef item) {
   if (number < table_.next() || table_.size() == kMaxCount) return false;
   table_.restore_next(number + 1);
   if (!table_.restore(std::move(item))) return false;
-  by_expiry_.put(Item::create(expiry_key(expires_s(number), number), {}, {}));
+  index(number);
   return true;
 }
 

@@ -32,7 +32,13 @@ class Logins {
   static constexpr std::size_t kMaxCount = 65'536;
 
   // Which logins are dropped first.
-  enum class Order : std::uint8_t { kByAge, kByExpiry };
+  enum class Order : std::uint8_t {
+    kByAge,
+    kByExpiry,
+    // By expiry, but a login that has not expired is taken from the user who holds the most. Among
+    // several such users, that is the one with the highest id.
+    kByShare,
+  };
 
   // Adds a login, drops some that have expired, and returns the new one's number. Requires: the
   // hash has kTokenHashBytes.
@@ -53,12 +59,22 @@ class Logins {
  private:
   void store(std::uint64_t number, const LogIn& login, const Caller& caller);
   void drop(std::uint64_t number);
+  // Requires: the login is in the table.
+  void index(std::uint64_t number);
+  UserId user_of(std::uint64_t number) const;
+  std::size_t count_of(UserId user) const;
+  void recount(UserId user, std::size_t before, std::size_t after);
+  // Returns the login that expires first among those of the user who holds the most. Requires:
+  // there is a login.
+  std::uint64_t first_of_largest_share() const;
 
   // Each value is the expiry, the credential's number and the hash. The newest login is never
   // dropped, so the next number follows from the records.
   NumberedTable table_;
-  // An index of the table. Each key is an expiry and a number.
-  Tree by_expiry_;
+  // Indexes, which follow from the table alone. Their keys consist of:
+  Tree by_expiry_;  // the expiry and the number of a login
+  Tree by_user_;    // its user, its expiry and its number
+  Tree shares_;     // how many logins a user holds, if any, and the user
 };
 
 }  // namespace anchor::kv

@@ -31,7 +31,7 @@ class CompressedValues : public testing::Test {
  protected:
   void TearDown() override {
     EXPECT_EQ(store_.digest(), store_.recomputed_digest());
-    EXPECT_EQ(store_.without_compression().digest(), plain_.digest());
+    EXPECT_EQ(store_.lowered_to(5).digest(), plain_.digest());
     EXPECT_EQ(store_.size_bytes(), plain_.size_bytes());
     EXPECT_EQ(store_.plain_snapshot_bytes(), plain_.snapshot_bytes());
   }

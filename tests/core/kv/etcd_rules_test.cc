@@ -117,7 +117,8 @@ TEST(EtcdRulesSetting, IsTheOnlyOneThatASnapshotMayLack) {
 TEST_F(EtcdRules, StateForOlderProgramsLacksAddedRootRole) {
   ASSERT_EQ(as_etcd(AddRole{"root"}), kDone);
   const auto users = store_.access().users().size();
-  store_ = store_.without_compression();
+  EXPECT_TRUE(store_.lowered_to(6).access().has_added_root_role());
+  store_ = store_.lowered_to(5);
   const Result<Store> loaded = restored(store_.settings());
   ASSERT_TRUE(loaded) << loaded.error().message;
   EXPECT_EQ(loaded->access().users().size(), users);

@@ -53,7 +53,7 @@ TEST(CompressedSnapshot, IsSmallAndWithoutCompressionHasBytesOfLevelFive) {
     store.apply(kv::compressed_for(store, put));
     plain.apply(put);
   }
-  EXPECT_TRUE(saved(store.without_compression()) == saved(plain));
+  EXPECT_TRUE(saved(store.lowered_to(5)) == saved(plain));
   EXPECT_LT(saved(store).size(), saved(plain).size() / 5);
   EXPECT_LE(saved(store).size(), store.snapshot_bytes());
   EXPECT_GE(saved(store).size(), store.snapshot_bytes() / 2);

@@ -182,7 +182,8 @@ TEST(FeatureLevels, LevelFiveHasRecordedRefusals) {
 }
 
 TEST(FeatureLevels, EachLevelHasRecordedLimitOfOperations) {
-  for (const auto& [level, limit] : {std::pair(3U, 128U), {4U, 256U}, {5U, 4096U}, {6U, 4096U}}) {
+  for (const auto& [level, limit] :
+       {std::pair(3U, 128U), {4U, 256U}, {5U, 4096U}, {6U, 4096U}, {7U, 4096U}}) {
     kv::Store store = Outcome(level).store;
     for (const unsigned length : {limit, limit + 1}) {
       kv::Transaction transaction;
@@ -269,6 +270,47 @@ TEST(FeatureLevels, LevelSixHasRecordedCommandsResultsDigestAndSnapshot) {
   EXPECT_EQ(read.digest(), outcome.store.digest());
   EXPECT_EQ(read.compression().items(), 2U);
   EXPECT_EQ(read.find("a7")->copy_of_value(), std::string(200, 'b'));
+}
+
+TEST(FeatureLevels, LevelSevenDiffersFromSixOnlyInItsNumberWhileLoginsHaveRoom) {
+  Outcome outcome(7);
+  for (const kv::Command& command : level_six_commands(outcome.store.revision()))
+    outcome.apply(command);
+  codec::expect_golden("snapshot", "level_7", file_of(meta_at(9, 2), outcome.store));
+  codec::expect_golden("snapshot", "level_6", file_of(meta_at(9, 2), outcome.store.lowered_to(6)));
+}
+
+// Logs in, and returns which of the first logins remain, as in "-++-".
+std::string after_login(kv::Store& store, const Caller& caller, std::uint64_t now_s) {
+  store.apply(kv::by(caller, kv::LogIn{kv::token_hash('l'), now_s, 900}));
+  std::string remaining;
+  for (std::uint64_t number = 1; number <= 6; ++number)
+    remaining += store.logins().table().find(number) != nullptr ? '+' : '-';
+  return remaining;
+}
+
+TEST(FeatureLevels, FromLevelSevenFullTableDropsExpiredLoginsAndThenThoseOfLargestHolder) {
+  // The administrator has the logins 1 and 2, Anna the other odd ones, and Bert the even ones.
+  kv::Store six = kv::at_level(6, kv::with_users());
+  for (const std::uint64_t expires_s : {100U, 200U})
+    six.apply(kv::by(kv::kAdmin, kv::LogIn{kv::token_hash('l'), 1, expires_s}));
+  while (six.logins().table().size() < kv::Logins::kMaxCount) {
+    for (const Caller& caller : {kv::kAnna, kv::kBert})
+      six.apply(kv::by(caller, kv::LogIn{kv::token_hash('l'), 1, 300}));
+  }
+  six.apply(kv::by(kv::kAnna, kv::LogIn{kv::token_hash('l'), 1, 400, /*renews=*/3}));
+  kv::Store seven = kv::at_level(7, six);
+  kv::Store restored = read_file(file_of(meta_at(9, 2), seven)).value().store;
+
+  EXPECT_EQ(after_login(six, kv::kAnna, 1), "-+++++");
+  for (kv::Store* store : {&seven, &restored}) {
+    EXPECT_EQ(after_login(*store, kv::kAnna, 0), "+++-++") << "of equals, the newer user loses";
+    EXPECT_EQ(after_login(*store, kv::kAdmin, 99), "+++--+") << "the renewed login stays";
+    EXPECT_EQ(after_login(*store, kv::kBert, 100), "-++--+");
+    EXPECT_EQ(after_login(*store, kv::kBert, 100), "-++---");
+    EXPECT_EQ(store->logins().table().size(), kv::Logins::kMaxCount);
+  }
+  EXPECT_EQ(restored.digest(), seven.digest());
 }
 
 TEST(FeatureLevels, SnapshotKeepsUsersRolesAndOwners) {

@@ -1,0 +1,40 @@
+#!/usr/bin/env bash
+# Starts this version and the release at ANCHOR_RELEASED, which must be 0.4.0, together on
+# directories that etcdctl has restored.
+#
+#   tests/compat/takeover.sh BUILD_DIRECTORY
+set -euo pipefail
+
+released=$(realpath "${ANCHOR_RELEASED:?}")
+# shellcheck source=../etcd/members.sh
+source "$(dirname "$0")/../etcd/members.sh"
+
+level() { curl -sS --max-time 20 "$(client_url 1)/settings" | jq .feature_level; }
+
+# expect_level LEVEL PROGRAM PROGRAM [FLAG...]: restores two members, which must take a write.
+expect_level() {
+  local n programs_of=("$@")
+  new_members http 2
+  for n in 1 2; do
+    rm -rf "m$n"
+    etcdctl snapshot restore saved.db --data-dir "m$n" --name "m$n" "$(listing 1 2)" \
+      --initial-advertise-peer-urls "$(peer_url "$n")" &>>etcdctl.log
+    program=("${programs_of[n]}")
+    start_member "$n" "${@:4}"
+  done
+  await OK ctl 1 put new 1
+  await value ctl 2 get old --print-value-only
+  expect "$1" level
+}
+
+new_members http 1
+start_member 1
+await OK ctl 1 put old value
+ctl 1 snapshot save saved.db >>etcdctl.log
+
+expect_level "$(level)" anchor anchor
+expect_level 6 anchor anchor --feature-level 6
+# Each version is the source once.
+expect_level 6 anchor "$released"
+expect_level 6 "$released" anchor
+echo "takeovers beside the release passed"
