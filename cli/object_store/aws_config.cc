@@ -133,9 +133,11 @@ std::string AwsConfig::expanded(const std::string& path) const {
 }
 
 Result<std::string> service_url(const std::string& service, std::string endpoint,
-                                const std::string& region) {
+                                const std::string& region, bool uses_fips) {
   if (endpoint.empty()) {
-    endpoint = lower_case(service) + "." + region + ".amazonaws.com";
+    // In GovCloud, the ordinary endpoint of STS is the one for FIPS.
+    const bool has_suffix = uses_fips && (service != "STS" || !region.starts_with("us-gov-"));
+    endpoint = lower_case(service) + (has_suffix ? "-fips." : ".") + region + ".amazonaws.com";
     if (region.starts_with("cn-")) endpoint += ".cn";
   }
   if (!endpoint.contains("://")) endpoint.insert(0, "https://");

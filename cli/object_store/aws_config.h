@@ -44,6 +44,6 @@ class AwsConfig {
 
 // Returns the endpoint with a scheme and without a final '/'. An empty one is that of AWS.
 Result<std::string> service_url(const std::string& service, std::string endpoint,
-                                const std::string& region);
+                                const std::string& region, bool uses_fips = false);
 
 }  // namespace anchor::cli::backup

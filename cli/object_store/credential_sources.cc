@@ -15,7 +15,16 @@ std::unexpected<Error> no_s3_credentials(const AwsConfig& config) {
       "; for the role of an EC2 instance, add ?credentials=instance to the URL");
 }
 
+std::unexpected<Error> unsupported_in_profile(const AwsConfig& config, const std::string& key) {
+  return failure("no credentials for S3: the profile " + in_quotes(config.profile_name()) +
+                     " has " + key +
+                     ", but only keys without a role, and web_identity_token_file, are supported",
+                 Error::Kind::kDenied);
+}
+
+// Keys beside a role are those of another identity, which is only meant to assume the role.
 Result<S3Credentials> keys_in_profile(const AwsConfig& config) {
+  if (!config.in_profile("role_arn").empty()) return unsupported_in_profile(config, "role_arn");
   S3Credentials keys{config.in_profile("aws_access_key_id"),
                      config.in_profile("aws_secret_access_key"),
                      config.in_profile("aws_session_token")};
@@ -42,7 +51,7 @@ Result<CredentialSource> web_identity_source(const AwsConfig& config, const S3Se
         "the bucket is not at AWS, so name the server that takes the web identity token "
         "with AWS_ENDPOINT_URL_STS");
   }
-  const auto url = service_url("STS", *endpoint, settings.region);
+  const auto url = service_url("STS", *endpoint, settings.region, settings.uses_fips);
   if (!url) return std::unexpected(url.error());
   const std::string session = config.setting({"AWS_ROLE_SESSION_NAME"}, "role_session_name");
   WebIdentity identity{.sts_url = *url,
@@ -101,9 +110,7 @@ Result<CredentialSource> choose_credential_source(const S3Settings& settings) {
   if (!token_file.empty()) return web_identity_source(*config, settings, token_file);
   // A later source would act as another identity than the profile names.
   for (const char* key : {"role_arn", "credential_process", "sso_session", "sso_start_url"}) {
-    if (config->in_profile(key).empty()) continue;
-    return failure("no credentials for S3: the profile " + in_quotes(config->profile_name()) +
-                   " has " + key + ", but only keys and web_identity_token_file are supported");
+    if (!config->in_profile(key).empty()) return unsupported_in_profile(*config, key);
   }
   if (lower_case(config->in_profile("credential_source")) == "ec2instancemetadata")
     return instance_source(*config);

@@ -23,7 +23,8 @@ struct S3Credentials {
 };
 
 struct CredentialSource {
-  // An error is kUnreachable or kOther, and contains no secret.
+  // An error contains no secret. It is kDenied if earlier credentials must not be used either, and
+  // otherwise kUnreachable or kOther.
   std::function<Result<S3Credentials>()> fetch;
   // How long credentials without an expiry are used before they are fetched again.
   std::chrono::milliseconds reuse = std::chrono::minutes(5);

@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "cli/http/authority_file.h"
+#include "cli/object_store/s3_signature.h"
 #include "core/base/text.h"
 #include "io/http/percent_encoding.h"
 
@@ -21,7 +22,7 @@ constexpr Duration kPatienceWithUnknownServer = 1200ms;
 // A page of a listing has about a third of this.
 constexpr std::size_t kLongestS3Reply = 8 << 20;
 
-// libcurl signs a URL as it is, so the path and the query must have their canonical form.
+// A URL is signed as it is, so the path and the query must have their canonical form.
 std::string canonical_url(const S3Settings& settings, const S3Request& request) {
   std::string url = settings.bucket_url + "/";
   for (const char c : request.key) url += c == '/' ? "/" : io::percent_encoded({&c, 1});
@@ -80,7 +81,7 @@ class S3Transfer {
     reply_ = {};
     const Headers headers = headers_for(credentials);
     std::array<char, CURL_ERROR_SIZE> error{};
-    prepare(credentials);
+    prepare();
     curl_easy_setopt(curl_, CURLOPT_HTTPHEADER, headers.get());
     curl_easy_setopt(curl_, CURLOPT_ERRORBUFFER, error.data());
     const CURLcode code = curl_easy_perform(curl_);
@@ -121,28 +122,32 @@ class S3Transfer {
   }
 
   Headers headers_for(const S3Credentials& credentials) const {
-    std::vector<std::string> lines{"x-amz-content-sha256: " + hexadecimal(as_bytes(sha256_))};
+    S3Headers headers{{"x-amz-content-sha256", hexadecimal(as_bytes(sha256_))}};
     // A bucket with Object Lock requires this checksum.
-    if (!md5_.empty()) lines.push_back("Content-MD5: " + base64(as_bytes(md5_)));
-    if (has_body()) lines.emplace_back("Content-Type: application/octet-stream");
-    if (request_.only_if_absent) lines.emplace_back("If-None-Match: *");
-    if (taken_bytes_ > 0) lines.push_back("Range: bytes=" + std::to_string(taken_bytes_) + "-");
-    if (!credentials.session_token.empty())
-      lines.push_back("x-amz-security-token: " + credentials.session_token);
+    if (!md5_.empty()) headers["content-md5"] = base64(as_bytes(md5_));
+    if (has_body()) headers["content-type"] = "application/octet-stream";
+    if (request_.only_if_absent) headers["if-none-match"] = "*";
+    if (taken_bytes_ > 0) headers["range"] = "bytes=" + std::to_string(taken_bytes_) + "-";
+    // S3 takes these only in the request that begins an object.
+    if (has_body() && !request_.parameters.contains("uploadId") && !settings_.encryption.empty()) {
+      headers["x-amz-server-side-encryption"] = settings_.encryption;
+      if (!settings_.kms_key_id.empty())
+        headers["x-amz-server-side-encryption-aws-kms-key-id"] = settings_.kms_key_id;
+    }
+    sign_s3_request(request_.method, canonical_url(settings_, request_), settings_.region,
+                    credentials, headers);
     curl_slist* list = nullptr;
-    for (const std::string& line : lines) list = curl_slist_append(list, line.c_str());
+    for (const auto& [name, value] : headers)
+      list = curl_slist_append(list, (name + ": ").append(value).c_str());
     return {list, curl_slist_free_all};
   }
 
   bool has_body() const { return request_.method == "PUT" || request_.method == "POST"; }
 
   // libcurl copies all texts but the body.
-  void prepare(const S3Credentials& credentials) {
+  void prepare() {
     curl_easy_setopt(curl_, CURLOPT_URL, canonical_url(settings_, request_).c_str());
     curl_easy_setopt(curl_, CURLOPT_CUSTOMREQUEST, request_.method.c_str());
-    curl_easy_setopt(curl_, CURLOPT_AWS_SIGV4, ("aws:amz:" + settings_.region + ":s3").c_str());
-    curl_easy_setopt(curl_, CURLOPT_USERNAME, credentials.key_id.c_str());
-    curl_easy_setopt(curl_, CURLOPT_PASSWORD, credentials.secret.c_str());
     if (const std::string file = authority_file_or_system(settings_.ca_file); !file.empty())
       curl_easy_setopt(curl_, CURLOPT_CAINFO, file.c_str());
     if (has_body()) {

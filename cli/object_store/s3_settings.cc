@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cli/object_store/aws_config.h"
+#include "cli/object_store/s3_credentials.h"
 #include "core/base/text.h"
 #include "io/http/percent_encoding.h"
 
@@ -32,13 +33,15 @@ Result<S3Parameters> parse_s3_parameters(std::string_view query) {
     const auto value = equals == std::string::npos ? std::optional<std::string>("true")
                                                    : io::percent_decoded(text.substr(equals + 1));
     const bool known = name == "endpoint" || name == "region" ||
+                       ((name == "sse" || name == "sse-kms-key-id") &&
+                        equals != std::string::npos && value != "") ||
                        (name == "credentials" && value == "instance") ||
                        (name == "path-style" && (value == "true" || value == "false"));
     if (!known || !value || !parameters.emplace(name, *value).second) {
       return failure(
-          "the parameters of an s3:// URL are endpoint=URL, region=NAME, path-style=true|false "
-          "and credentials=instance, each once; keys come from AWS_ACCESS_KEY_ID and "
-          "AWS_SECRET_ACCESS_KEY");
+          "the parameters of an s3:// URL are endpoint=URL, region=NAME, path-style=true|false, "
+          "sse=METHOD, sse-kms-key-id=KEY and credentials=instance, each once; keys come from "
+          "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
     }
   }
   return parameters;
@@ -50,10 +53,21 @@ Result<std::string> url_of_bucket(const S3Settings& settings, std::string endpoi
   // AWS's certificate does not cover the name of a bucket with a dot.
   const bool in_path = path_style.empty() ? !endpoint.empty() || settings.bucket.contains('.')
                                           : path_style == "true";
-  auto url = service_url("S3", std::move(endpoint), settings.region);
+  auto url = service_url("S3", std::move(endpoint), settings.region, settings.uses_fips);
   if (!url) return url;
   if (in_path) return *url + "/" + settings.bucket;
   return url->insert(url->find("://") + 3, settings.bucket + ".");
+}
+
+Result<void> check_server_side_encryption(const S3Settings& settings) {
+  const bool uses_kms = settings.encryption == "aws:kms" || settings.encryption == "aws:kms:dsse";
+  if (!uses_kms && !settings.encryption.empty() && settings.encryption != "AES256")
+    return failure("sse must be AES256, aws:kms or aws:kms:dsse");
+  if (!uses_kms && !settings.kms_key_id.empty())
+    return failure("sse-kms-key-id needs sse=aws:kms or sse=aws:kms:dsse");
+  if (!fits_in_header(settings.kms_key_id) || settings.kms_key_id.contains(' '))
+    return failure("sse-kms-key-id must be the id, alias or ARN of a key");
+  return {};
 }
 
 }  // namespace
@@ -90,6 +104,13 @@ Result<S3Settings> parse_s3_url(std::string_view text, const Environment& enviro
   const auto config = AwsConfig::read(environment);
   if (!config) return std::unexpected(config.error());
   settings.asks_for_instance_role = given->contains("credentials");
+  settings.encryption = (*given)["sse"];
+  settings.kms_key_id = (*given)["sse-kms-key-id"];
+  if (const auto valid = check_server_side_encryption(settings); !valid)
+    return std::unexpected(valid.error());
+  const std::string fips =
+      lower_case(config->setting({"AWS_USE_FIPS_ENDPOINT"}, "use_fips_endpoint"));
+  settings.uses_fips = fips == "true" || fips == "1";
   settings.ca_file = config->setting({"AWS_CA_BUNDLE"}, "ca_bundle");
   settings.region = given->contains("region")
                         ? (*given)["region"]

@@ -15,6 +15,10 @@ struct S3Settings {
   std::string region{};
   std::string ca_file{};  // empty: the system's CAs
   bool asks_for_instance_role = false;
+  bool uses_fips = false;  // applies only where no endpoint is configured
+  // Server-side encryption of new objects; empty: the bucket's default.
+  std::string encryption{};
+  std::string kms_key_id{};
   Environment environment{};
 
   // Returns the host of `bucket_url`, with its port if it has one.

@@ -1,7 +1,8 @@
-"""A small S3 in memory, whose answers a test can spoil. It checks no signatures."""
+"""A small S3 in memory, whose answers a test can spoil."""
 
 import base64
 import hashlib
+import hmac
 import re
 import threading
 import time
@@ -53,6 +54,7 @@ class FailingS3(MockServer):
         self.page = 3  # names in a page of a listing
         self.needs_checksums = True  # as with Object Lock
         self.has_conditions = True  # requires If-None-Match; otherwise replaces objects
+        self.secret = None  # if it is set, signatures are checked
         self.lock = threading.Lock()
         # Takes the request and a function that carries it out. Returns the status and the body.
         self.spoil = lambda request, carry_out: carry_out()
@@ -83,7 +85,24 @@ class Handler(MockHandler):
 
     do_GET = do_PUT = do_POST = do_DELETE = handle_request
 
+    def is_signed_with(self, secret):
+        fields = dict(re.findall(r"(\w+)=([^,]+)", self.headers["Authorization"]))
+        scope = fields["Credential"].partition("/")[2]
+        required = {name.lower() for name in self.headers if name.lower().startswith("x-amz-")}
+        names = sorted({"host", *required, *fields["SignedHeaders"].split(";")})
+        url = urlsplit(self.path)
+        lines = [self.command, url.path, url.query, *(f"{n}:{self.headers[n]}" for n in names)]
+        lines += ["", ";".join(names), self.headers["x-amz-content-sha256"]]
+        digest = hashlib.sha256("\n".join(lines).encode()).hexdigest()
+        text = "\n".join(["AWS4-HMAC-SHA256", self.headers["x-amz-date"], scope, digest])
+        key = f"AWS4{secret}".encode()
+        for part in [*scope.split("/"), text]:
+            key = hmac.digest(key, part.encode(), "sha256")
+        return key.hex() == fields["Signature"]
+
     def carry_out(self):
+        if self.server.secret and not self.is_signed_with(self.server.secret):
+            return error(403, "SignatureDoesNotMatch")
         if hashlib.sha256(self.body).hexdigest() != self.headers["x-amz-content-sha256"]:
             return error(400, "XAmzContentSHA256Mismatch")
         # A bucket with Object Lock requires the header.

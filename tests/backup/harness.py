@@ -115,9 +115,20 @@ class Cluster:
     def launch(self, test, name, count, prefix, options, server):
         self.directory, self.prefix = test.path(name), prefix
         self.launcher = subprocess.Popen(
-            [PROGRAMS / "launcher", self.directory, "--size", str(count), "--prefix", prefix,
-             "--steady", *options],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=ENVIRONMENT,
+            [
+                PROGRAMS / "launcher",
+                self.directory,
+                "--size",
+                str(count),
+                "--prefix",
+                prefix,
+                "--steady",
+                *options,
+            ],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            text=True,
+            env=ENVIRONMENT,
         )
         test.addCleanup(self.close)
         self.servers = [server(self, number + 1) for number in range(count)]
@@ -160,11 +171,21 @@ class Server:
 class Agent(Process):
     def __init__(self, test, options, environment, program):
         self.port = free_port()
-        super().__init__(test, [
-            program or PROGRAMS / "anchorctl", "backup", "run", "--to", test.url,
-            *test.key_options,
-            "--metrics-listen", f"127.0.0.1:{self.port}", *options,
-        ], environment)
+        super().__init__(
+            test,
+            [
+                program or PROGRAMS / "anchorctl",
+                "backup",
+                "run",
+                "--to",
+                test.url,
+                *test.key_options,
+                "--metrics-listen",
+                f"127.0.0.1:{self.port}",
+                *options,
+            ],
+            environment,
+        )
 
     def wait(self):
         """Returns the exit code. Without a connection, the server of metrics lingers for 2 s."""
@@ -233,16 +254,19 @@ class BackupCase(unittest.TestCase):
     def use_bucket(self, folder="anchor"):
         """Makes a FailingS3 the target, and returns it."""
         s3 = self.enterContext(FailingS3())
-        s3.page = 1000
+        s3.page, s3.secret = 1000, "secret"
         self.url = f"s3://bucket/{folder}?endpoint={s3.url}"
         self.environment |= {"AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "secret"}
         return s3
 
     def ctl(self, *arguments, code=0, given=b"", environment=None, program=None):
         done = subprocess.run(
-            [program or PROGRAMS / "anchorctl", *map(str, arguments)], input=given,
+            [program or PROGRAMS / "anchorctl", *map(str, arguments)],
+            input=given,
             capture_output=True,
-            env=ENVIRONMENT | self.environment | (environment or {}), timeout=240, check=False,
+            env=ENVIRONMENT | self.environment | (environment or {}),
+            timeout=240,
+            check=False,
         )
         done.out = done.stdout.decode(errors="replace")
         done.error = done.stderr.decode(errors="replace")
@@ -272,16 +296,26 @@ class BackupCase(unittest.TestCase):
         if not server:
             server = Cluster(self, tempfile.mkdtemp(dir=self.directory), prefix="r").servers[0]
         done = self.from_backup(
-            "backup", "restore", "--dir", server.directory, "--id", server.id, "-o", "json",
+            "backup",
+            "restore",
+            "--dir",
+            server.directory,
+            "--id",
+            server.id,
+            "-o",
+            "json",
             *options,
-            "--advertise", server.tell("peer"), "--http-advertise", server.tell("http"),
+            "--advertise",
+            server.tell("peer"),
+            "--http-advertise",
+            server.tell("http"),
         )
         server.cluster.tell("up")
         return json.loads(done.out) | {"error": done.error}, server
 
     def objects(self, folder):
         """Returns the finished objects of a backup in a directory."""
-        paths = Path(self.url).glob(f"*/v[12]/{folder}/*")
+        paths = Path(self.url).glob(f"*/v?/{folder}/*")
         return sorted(path for path in paths if ".part-" not in path.name)
 
     def protect(self):

@@ -51,6 +51,25 @@ class S3Errors(BackupCase):
         self.from_backup("backup", "verify")
         self.assertEqual(self.exported("a"), {"a": "1"})
 
+    def test_only_the_beginning_of_an_object_asks_for_encryption(self):
+        self.fill(17)
+        self.url += "&sse=aws:kms&sse-kms-key-id=alias/backup"
+        header, seen = "x-amz-server-side-encryption", set()
+
+        def spoil(request, carry_out):
+            asked = request.headers[header], request.headers[header + "-aws-kms-key-id"]
+            seen.add((request.command, "uploadId" in request.query, asked))
+            return carry_out()
+
+        self.s3.spoil = spoil
+        agent = self.start_agent()
+        agent.catch_up()
+        agent.kill()
+        self.assertIn(("PUT", True, (None, None)), seen)
+        for method, continues, asked in seen.copy():
+            begins = method in ("PUT", "POST") and not continues
+            self.assertEqual(asked, ("aws:kms", "alias/backup") if begins else (None, None))
+
     def check_backup_and_restart(self, *options):
         for value in "12":
             agent = self.start_agent(*options)
@@ -175,8 +194,13 @@ class S3Errors(BackupCase):
     def test_request_of_a_former_agent_may_arrive_late(self):
         options = ("--keep", "1s", "--snapshot-every", "200ms")
         for method, folder in (
-            ("DELETE", "log"), ("DELETE", "snapshots"), ("DELETE", "agent"),
-            ("PUT", "log"), ("PUT", "snapshots"), ("PUT", "agent"), ("PUT", "kept"),
+            ("DELETE", "log"),
+            ("DELETE", "snapshots"),
+            ("DELETE", "agent"),
+            ("PUT", "log"),
+            ("PUT", "snapshots"),
+            ("PUT", "agent"),
+            ("PUT", "kept"),
         ):
             with self.subTest(method=method, folder=folder):
                 self.check_late_request(method, folder, options)
@@ -254,7 +278,7 @@ class S3Errors(BackupCase):
 
         self.s3.spoil = note
         text = "[default]\naws_access_key_id=wrong\n[backup]\r\naws_access_key_id = {}\r\n"
-        text += "aws_secret_access_key=s\naws_session_token = t=\n"
+        text += "aws_secret_access_key=secret\naws_session_token = t=\n"
         file.write_text(text.format("first"))
         self.start_agent().catch_up()
         file.write_text(text.format("second"))
