@@ -298,7 +298,7 @@ std::optional<NoReply> handshake_problem(CURLcode result, const std::string& det
                    .tls_hint = detail.contains("subject name")
                                    ? "use a name or address from the --host list of its certificate"
                                    : "--tls-ca or ANCHOR_TLS_CA must name the CA that signed it, "
-                                     "and neither may have expired"};
+                                     "and both must be valid by this machine's clock"};
   }
   if (result != CURLE_SSL_CONNECT_ERROR && result != CURLE_RECV_ERROR) return std::nullopt;
   // In TLS 1.3, this alert arrives only after the request was sent.
@@ -312,8 +312,8 @@ std::optional<NoReply> handshake_problem(CURLcode result, const std::string& det
         alert.contains("decrypt error")) {
       return NoReply{.cause = "the server refused the client certificate: " + alert,
                      .tls_hint =
-                         "--tls-cert must be signed by the server's CA for clients, and must not "
-                         "have expired"};
+                         "--tls-cert must be signed by the server's CA for clients, and must be "
+                         "valid by the server's clock"};
     }
   }
   if (result != CURLE_SSL_CONNECT_ERROR) return std::nullopt;

@@ -1,10 +1,11 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
+#include <deque>
 #include <expected>
-#include <map>
 #include <mutex>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -16,7 +17,8 @@
 namespace anchor::cli {
 
 // Merges the events of several nodes in order of time. Each node is read by its own thread. An
-// event is held back for a moment, in case earlier ones are still on their way.
+// event is held back for a moment, in case earlier ones are still on their way. It waits no longer
+// than that, even if the clock of its node is ahead.
 class EventMerger {
  public:
   using Json = nlohmann::ordered_json;
@@ -25,7 +27,7 @@ class EventMerger {
   // order.
   void add(const std::string& time, Json event) {
     const std::lock_guard lock(mutex_);
-    waiting_.emplace(time, Waiting{Clock::now() + kMoment, std::move(event)});
+    waiting_.push_back({Clock::now(), time, std::move(event)});
     changed_.notify_one();
   }
 
@@ -46,8 +48,14 @@ class EventMerger {
     while (true) {
       changed_.wait(lock, [this] { return failure_ || !waiting_.empty(); });
       if (failure_) return std::unexpected(*failure_);
-      const Clock::time_point due = waiting_.begin()->second.due;
-      if (due <= Clock::now()) return std::move(waiting_.extract(waiting_.begin()).mapped().event);
+      const Clock::time_point due = waiting_.front().added + kMoment;
+      if (due <= Clock::now()) {
+        const auto end = std::ranges::upper_bound(waiting_, due, {}, &Waiting::added);
+        const auto first = std::ranges::min_element(waiting_.begin(), end, {}, &Waiting::time);
+        Json event = std::move(first->event);
+        waiting_.erase(first);
+        return event;
+      }
       changed_.wait_until(lock, due);
     }
   }
@@ -56,13 +64,14 @@ class EventMerger {
   using Clock = std::chrono::steady_clock;
   static constexpr Duration kMoment = std::chrono::milliseconds(200);
   struct Waiting {
-    Clock::time_point due;
+    Clock::time_point added;
+    std::string time;
     Json event;
   };
 
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::multimap<std::string, Waiting> waiting_;
+  std::deque<Waiting> waiting_;
   std::optional<Failure> failure_;
   std::atomic<bool> closed_ = false;
 };

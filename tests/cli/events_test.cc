@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <thread>
 
 #include "cli/verbs/event_merger.h"
 #include "tests/cli/fake_node.h"
@@ -85,6 +86,14 @@ TEST(EventMerger, ReturnsOlderEventsFirst) {
   EXPECT_EQ(queue.next(), "first");
   EXPECT_EQ(queue.next(), "second");
   EXPECT_EQ(queue.next(), "third");
+}
+
+TEST(EventMerger, DoesNotHoldBackEventsOfAClockThatIsAhead) {
+  EventMerger queue;
+  queue.add("2036-01-01T00:00:00.000Z", "ahead");
+  std::this_thread::sleep_for(210ms);
+  queue.add("2026-01-01T00:00:00.000Z", "later");
+  EXPECT_EQ(queue.next(), "ahead");
 }
 
 }  // namespace
