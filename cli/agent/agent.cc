@@ -71,15 +71,15 @@ class Agent {
   std::expected<void, Failure> work_or_wait(const Position& position) {
     if (!claim_ || position.cluster_id != cluster_id_) {
       watch_.report_to(std::nullopt);
-      state_.meters.complete_ms = 0;
+      state_.meters.complete_ms.set(0);
       cluster_id_ = position.cluster_id;
       claim_.emplace(state_, cluster_id_, reserve_.emplace(*state_.archive.store, cluster_id_));
     }
     // A new process takes over immediately: most often it replaces one that has ended.
     const Result<bool> vacant = has_worked_ ? claim_->is_vacant(position.applied_index) : true;
     if (vacant && !*vacant) {
-      state_.meters.complete_ms =
-          claim_->complete_ms(position.applied_index, position.asked_ms, state_.meters.complete_ms);
+      AgingTime& complete = state_.meters.complete_ms;
+      complete.set(claim_->complete_ms(position.applied_index, position.asked_ms, complete.get()));
       watch_.report_to(cluster_id_);
       state_.log.succeeded(kClaimTask);
       return {};
@@ -117,7 +117,7 @@ class Agent {
   // A target that never shows what was written would otherwise get one snapshot after another.
   void pause_after_loss(BootClock::duration worked) {
     constexpr Duration kLongest = 600s;
-    state_.meters.complete_ms = 0;
+    state_.meters.complete_ms.set(0);
     if (worked > kLongest) pause_after_loss_ = Duration();
     if (pause_after_loss_ > Duration())
       state_.log.warn("the target keeps losing objects; waiting for " +

@@ -4,12 +4,10 @@
 #include <prometheus/exposer.h>
 #include <prometheus/metric_family.h>
 
-#include <algorithm>
 #include <exception>
 #include <vector>
 
 #include "cli/backup/typed_time.h"
-#include "io/system/wall_clock.h"
 
 namespace anchor::cli::backup {
 namespace {
@@ -33,14 +31,12 @@ class MeterCollector final : public prometheus::Collectable {
   explicit MeterCollector(const AgentMeters& meters) : meters_(meters) {}
 
   std::vector<prometheus::MetricFamily> Collect() const override {
-    const std::uint64_t complete_ms = meters_.complete_ms;
-    const double lag_s =
-        in_seconds(io::unix_now_ms()) - in_seconds(complete_ms > 0 ? complete_ms : started_ms_);
+    const std::uint64_t lag_ms = meters_.complete_ms.age_ms().value_or(elapsed_ms(started_));
     return {family("lag_seconds", "Age of the oldest write that the backup may lack.",
-                   std::max(lag_s, 0.0)),
+                   in_seconds(lag_ms)),
             family("last_success_timestamp_seconds",
                    "All writes before this time can be restored; 0 if none can.",
-                   in_seconds(complete_ms)),
+                   in_seconds(meters_.complete_ms.get())),
             family("last_snapshot_timestamp_seconds",
                    "Time of the newest stored snapshot; 0 if there is none.",
                    in_seconds(meters_.snapshot_ms)),
@@ -53,7 +49,7 @@ class MeterCollector final : public prometheus::Collectable {
 
  private:
   const AgentMeters& meters_;
-  const std::uint64_t started_ms_ = io::unix_now_ms();
+  const BootClock::time_point started_ = BootClock::now();
 };
 
 struct MetricsServer {

@@ -17,18 +17,17 @@ void AgentLog::warn(const std::string& text) {
 }
 
 void AgentLog::failed(const std::string& task, const std::string& cause) {
-  constexpr std::uint64_t kSilenceMs = 60'000;
   ++meters_.failures;
   const std::lock_guard lock(mutex_);
-  std::uint64_t& logged_ms = failure_logged_ms_[task];
-  if (io::unix_now_ms() - logged_ms < kSilenceMs) return;
-  logged_ms = io::unix_now_ms();
+  BootClock::time_point& silent_until = silent_until_[task];
+  if (BootClock::now() < silent_until) return;
+  silent_until = BootClock::now() + 60s;
   write("warning", task + " has failed, and is tried again: " + cause);
 }
 
 void AgentLog::succeeded(const std::string& task) {
   const std::lock_guard lock(mutex_);
-  if (failure_logged_ms_.erase(task) > 0) write("info", task + " works again");
+  if (silent_until_.erase(task) > 0) write("info", task + " works again");
 }
 
 void AgentLog::write(const char* level, const std::string& text) {

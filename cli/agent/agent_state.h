@@ -9,12 +9,12 @@
 #include <utility>
 #include <vector>
 
+#include "cli/agent/agent_clock.h"
 #include "cli/backup/object_codec.h"
 #include "cli/backup/retention.h"
 #include "cli/backup/typed_time.h"
 #include "cli/command/context.h"
 #include "cli/process/boot_clock.h"
-#include "io/system/wall_clock.h"
 
 namespace anchor::cli::backup {
 
@@ -33,7 +33,7 @@ struct AgentOptions {
 struct AgentMeters {
   std::atomic<bool> works = false;
   // All writes before this Unix time can be restored; zero if none is known.
-  std::atomic<std::uint64_t> complete_ms = 0;
+  AgingTime complete_ms{};
   std::atomic<std::uint64_t> snapshot_ms = 0;
   std::atomic<std::uint64_t> gaps = 0;
   std::atomic<std::uint64_t> failures = 0;
@@ -57,7 +57,7 @@ class AgentLog {
   const Context& context_;
   AgentMeters& meters_;
   std::mutex mutex_;
-  std::map<std::string, std::uint64_t> failure_logged_ms_;
+  std::map<std::string, BootClock::time_point> silent_until_;
 };
 
 // The endpoints that may serve the cluster which is backed up. Thread-safe.
@@ -97,6 +97,7 @@ struct AgentState {
   const Context& context;
   const AgentOptions options;
   const Archive archive;
+  AgentClock clock{};
   AgentMeters meters{};
   AgentLog log{context, meters};
   UsableEndpoints endpoints{};
@@ -108,8 +109,6 @@ struct AgentState {
 
   // Returns whether each request to the target costs money.
   bool pays_for_requests() const { return has_s3_scheme(archive.store->location("")); }
-  // Returns the Unix time by the clock that is ahead. What has this time never expires too soon.
-  std::uint64_t later_clock_ms() const { return io::unix_now_ms() + server_ahead_ms; }
 };
 
 }  // namespace anchor::cli::backup

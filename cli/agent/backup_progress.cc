@@ -5,8 +5,8 @@
 
 #include "cli/backup/backup_replay.h"
 #include "cli/backup/typed_time.h"
+#include "core/base/arithmetic.h"
 #include "core/storage/entry_mark.h"
-#include "io/system/wall_clock.h"
 
 namespace anchor::cli::backup {
 namespace {
@@ -19,11 +19,6 @@ constexpr std::uint64_t kWaitingBytes = 48 << 20;
 // last snapshot. That bounds both the time of a restore and the space that snapshots add.
 constexpr std::uint64_t kLogBytesLeast = 256 << 20;
 constexpr std::uint64_t kLogPerSnapshot = 4;
-
-// A time in the future is from a clock that has been corrected since.
-std::uint64_t later_of(std::uint64_t known_ms, std::uint64_t new_ms) {
-  return known_ms > io::unix_now_ms() + kClocksDifferMs ? new_ms : std::max(known_ms, new_ms);
-}
 
 }  // namespace
 
@@ -42,7 +37,13 @@ Progress::Progress(AgentState& agent, const Catalog& catalog,
     : agent_(agent), last_mark_(last_mark.value_or("")), layout_(layout) {
   stored_index_ = catalog.expired_index;
   run_first_ = stored_index_ + 1;
-  if (!catalog.snapshots.empty()) snapshot_ = catalog.snapshots.back();
+  const std::uint64_t now_ms = resumed_ms_ = agent.clock.now_ms();
+  if (!catalog.snapshots.empty()) {
+    snapshot_ = catalog.snapshots.back();
+    resumed_ms_ = snapshot_->time_ms;
+    snapshot_due_ = BootClock::now() + agent.options.snapshot_every -
+                    std::chrono::milliseconds(minus_or_zero(now_ms, snapshot_->time_ms));
+  }
   needs_old_key_ = snapshot_ && snapshot_->suffix != agent.archive.suffix();
   for (const SegmentObject& segment : catalog.segments) {
     if (segment.first > stored_index_ + 1) run_first_ = segment.first;
@@ -52,6 +53,7 @@ Progress::Progress(AgentState& agent, const Catalog& catalog,
     bytes_since_snapshot_ += segment.size_bytes;
     needs_old_key_ = needs_old_key_ || segment.suffix != agent.archive.suffix();
   }
+  if (read_.time_ms > 0) resumed_ms_ = read_.time_ms;
   if (!last_mark) run_first_ = stored_index_ + 1;
   gap_from_ = stored_index_ == 0 ? 1 : 0;
   if (stored_index_ > 0) {
@@ -61,10 +63,11 @@ Progress::Progress(AgentState& agent, const Catalog& catalog,
   }
   if (const std::vector<Span> spans = catalog.spans(); !spans.empty()) {
     if (spans.back().last_index + 1 == next_index_) read_ = spans.back().end;
-    agent_.meters.complete_ms = spans.back().end.time_ms;
+    agent_.meters.complete_ms.set(spans.back().end.time_ms);
     agent_.meters.snapshot_ms = catalog.snapshots.back().time_ms;
   } else {
-    agent_.meters.complete_ms = agent_.meters.snapshot_ms = 0;
+    agent_.meters.complete_ms.set(0);
+    agent_.meters.snapshot_ms = 0;
   }
 }
 
@@ -91,6 +94,11 @@ bool Progress::wait_for_room(const std::stop_token& stop) {
 void Progress::add(const Excerpt& excerpt) {
   const std::lock_guard lock(mutex_);
   has_read_ = true;
+  is_dated_ = excerpt.is_dated;
+  if (excerpt.logged_ms > 0) {
+    logged_ms_ = excerpt.logged_ms;
+    logged_at_ = BootClock::now();
+  }
   if (std::exchange(layout_, excerpt.layout) != excerpt.layout) close_segment();
   if (excerpt.entry_count > 0) {
     last_mark_ = excerpt.last_mark;
@@ -100,7 +108,7 @@ void Progress::add(const Excerpt& excerpt) {
                                  .layout = layout_}};
       open_due_ = BootClock::now() + agent_.options.interval;
     }
-    append_batch(open_->bytes, {read_.time_ms, io::unix_now_ms()}, excerpt.records);
+    append_batch(open_->bytes, {read_.time_ms, agent_.clock.now_ms()}, excerpt.records);
     next_index_ += excerpt.entry_count;
     open_->object.highest_revision = excerpt.revision;
   }
@@ -167,15 +175,13 @@ void Progress::stored() {
 }
 
 bool Progress::snapshot_is_due() const {
+  const std::uint64_t now_ms = latest_ms();
   const std::lock_guard lock(mutex_);
   // The log is read first, so that it begins before the snapshot.
   if (!has_read_) return false;
   if (!snapshot_ || lacks_snapshot() || snapshot_->layout < layout_ || needs_old_key_) return true;
-  const std::uint64_t now_ms = agent_.later_clock_ms();
-  const auto oldest_ms = static_cast<std::uint64_t>(agent_.options.snapshot_every / 1ms);
   return next_index_ > snapshot_->index + 1 &&
-         (now_ms >= snapshot_->time_ms + oldest_ms ||
-          snapshot_->time_ms > now_ms + kClocksDifferMs ||
+         (BootClock::now() >= snapshot_due_ || snapshot_->time_ms > now_ms + kClocksDifferMs ||
           bytes_since_snapshot_ >
               std::max(kLogBytesLeast, kLogPerSnapshot * snapshot_->size_bytes));
 }
@@ -190,18 +196,26 @@ Reached Progress::reached() const {
   return read_;
 }
 
+std::uint64_t Progress::latest_ms() const {
+  const std::lock_guard lock(mutex_);
+  const std::uint64_t now_ms = agent_.clock.now_ms() + agent_.server_ahead_ms;
+  const std::uint64_t log_ms = logged_ms_ ? *logged_ms_ + elapsed_ms(logged_at_) : 0;
+  return log_ms > now_ms + kClocksDifferMs ? log_ms : now_ms;
+}
+
 std::uint64_t Progress::present_ms() const {
   const std::lock_guard lock(mutex_);
-  const auto now = BootClock::now();
-  const auto waited_ms =
-      static_cast<std::uint64_t>((now - without_room_since_.value_or(now)) / 1ms);
-  return std::min(read_.time_ms + waited_ms, io::unix_now_ms());
+  const std::uint64_t waited_ms = without_room_since_ ? elapsed_ms(*without_room_since_) : 0;
+  const std::uint64_t now_ms = std::min(read_.time_ms + waited_ms, agent_.clock.now_ms());
+  const std::uint64_t log_ms = logged_ms_.value_or(resumed_ms_) + elapsed_ms(logged_at_);
+  return is_dated_ && now_ms > log_ms + kClocksDifferMs ? log_ms : now_ms;
 }
 
 void Progress::stored(const SnapshotObject& snapshot) {
   const std::lock_guard lock(mutex_);
   if (snapshot_ && snapshot.index < snapshot_->index) return;
   snapshot_ = snapshot;
+  snapshot_due_ = BootClock::now() + agent_.options.snapshot_every;
   bytes_since_snapshot_ = 0;
   needs_old_key_ = false;
   agent_.meters.snapshot_ms = snapshot.time_ms;
@@ -210,7 +224,7 @@ void Progress::stored(const SnapshotObject& snapshot) {
 
 void Progress::forget_snapshot(std::uint64_t complete_ms) {
   const std::lock_guard lock(mutex_);
-  agent_.meters.complete_ms = std::min(agent_.meters.complete_ms.load(), complete_ms);
+  agent_.meters.complete_ms.set(std::min(agent_.meters.complete_ms.get(), complete_ms));
   snapshot_.reset();
   // The log before here may have a hole.
   run_first_ = std::max(run_first_, stored_index_ + 1);
@@ -220,14 +234,14 @@ void Progress::publish() {
   if (!open_ && closed_.empty() && target_answers_)
     stored_ms_ = later_of(stored_ms_, read_.time_ms);
   if (!lacks_snapshot())
-    agent_.meters.complete_ms = later_of(agent_.meters.complete_ms, stored_ms_);
+    agent_.meters.complete_ms.set(later_of(agent_.meters.complete_ms.get(), stored_ms_));
 }
 
 ClaimObject Progress::claim() const {
   const std::lock_guard lock(mutex_);
   return {.last = stored_index_,
           .snapshot = lacks_snapshot() ? 0 : snapshot_->index,
-          .time_ms = agent_.meters.complete_ms};
+          .time_ms = agent_.meters.complete_ms.get()};
 }
 
 bool Progress::is_busy() const {

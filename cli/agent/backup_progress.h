@@ -24,6 +24,8 @@ struct Excerpt : Position {
   // storage::mark_of() the entry before the records, and of their last; empty if unknown.
   std::string previous_mark{};
   std::string last_mark{};
+  bool is_dated = false;        // the cluster puts times into its log
+  std::uint64_t logged_ms = 0;  // the last such time in the records; zero if none
 };
 
 // Returns storage::mark_of() the last entry in the catalog's log. It is empty if there is none, or
@@ -69,8 +71,11 @@ class Progress {
   bool allows_expiry_up_to(const SnapshotObject& snapshot) const;
   // Returns how far the log was read.
   Reached reached() const;
-  // Returns the time for retention. It was compared with a server's clock, and stands still while
-  // the cluster is away, but not while the target is full.
+  // Returns the time for a new snapshot: the latest by the agent, its server and the log, so that
+  // the snapshot never expires too soon.
+  std::uint64_t latest_ms() const;
+  // Returns the time for retention: about the earliest of these three. It stands still while the
+  // cluster is away, but not while the target is full.
   std::uint64_t present_ms() const;
   void stored(const SnapshotObject& snapshot);
   // Call if the stored objects do not restore the present. A snapshot is then due. They have all
@@ -107,9 +112,17 @@ class Progress {
   std::uint64_t closed_bytes_ = 0;
   std::optional<BootClock::time_point> without_room_since_;
 
+  // The last time in the log, and when it was read. A majority of the servers has agreed on it, so
+  // it is right even if the agent and its server share a wrong clock.
+  bool is_dated_ = true;
+  std::optional<std::uint64_t> logged_ms_;
+  BootClock::time_point logged_at_ = BootClock::now();
+  std::uint64_t resumed_ms_ = 0;  // of the backup's last write; stands in until a time is read
+
   std::uint64_t stored_index_ = 0;
   std::uint64_t stored_ms_ = 0;  // all earlier writes are in stored segments, or before them
   std::optional<SnapshotObject> snapshot_;
+  BootClock::time_point snapshot_due_;
   std::uint64_t bytes_since_snapshot_ = 0;
   std::atomic<bool> target_answers_ = true;
   bool needs_old_key_ = false;  // to restore the present

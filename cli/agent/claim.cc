@@ -44,7 +44,7 @@ std::uint64_t Claim::complete_ms(std::uint64_t index, std::uint64_t applied_ms,
   const auto recent_ms = static_cast<std::uint64_t>(2 * idle_period_ / 1ms) + kClocksDifferMs;
   return covers(index) && seen_->time_ms + recent_ms > applied_ms
              ? applied_ms
-             : std::max(known_ms, seen_->time_ms);
+             : later_of(known_ms, seen_->time_ms);
 }
 
 Result<void> Claim::look() {
@@ -93,9 +93,10 @@ Result<void> Claim::take(const ClaimObject& progress) {
 }
 
 bool Claim::is_due(const ClaimObject& progress, bool is_busy) const {
-  // After an outage, the last claim may have an old time.
+  // After an outage or a jump of the clock, the last claim may have a wrong time.
   const bool has_news =
       progress.last != written_.last || progress.snapshot != written_.snapshot ||
+      progress.time_ms < written_.time_ms ||
       progress.time_ms > written_.time_ms + static_cast<std::uint64_t>(idle_period_ / 1ms);
   const bool is_urgent = is_busy || has_news || has_failed_ || is_awaited_;
   return BootClock::now() - attempted_ >= (is_urgent ? agent_.options.interval : idle_period_);

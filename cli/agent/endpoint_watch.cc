@@ -8,7 +8,6 @@
 #include "cli/http/answer.h"
 #include "cli/process/pause.h"
 #include "core/base/text.h"
-#include "io/system/wall_clock.h"
 
 namespace anchor::cli::backup {
 
@@ -31,7 +30,7 @@ void EndpointWatch::watch(std::size_t number) {
   Client client(
       {.endpoints = {endpoint}, .security = options.security, .timeout = options.timeout});
   do {
-    const std::uint64_t asked_ms = io::unix_now_ms();
+    const std::uint64_t asked_ms = agent_.clock.now_ms();
     const auto reply = client.send(log_request(0, stop_.get_token()));
     const auto position = position_in(reply, asked_ms);
     {
@@ -46,10 +45,9 @@ void EndpointWatch::watch(std::size_t number) {
 void EndpointWatch::report(Client& client, const std::string& endpoint,
                            raft::ClusterId cluster_id) {
   constexpr std::size_t kTargetBytes = 500;
-  const std::uint64_t complete_ms = agent_.meters.complete_ms;
-  const std::uint64_t age_ms = io::ms_since(complete_ms);
+  const std::optional<std::uint64_t> age_ms = agent_.meters.complete_ms.age_ms();
   const Json report{{"target", agent_.archive.store->title().substr(0, kTargetBytes)},
-                    {"age_ms", complete_ms > 0 ? Json(age_ms) : Json()},
+                    {"age_ms", age_ms ? Json(*age_ms) : Json()},
                     {"interval_ms", agent_.options.interval / 1ms},
                     {"cluster_id", hex16(cluster_id.value())}};
   const std::string body = report.dump(-1, ' ', false, Json::error_handler_t::replace);

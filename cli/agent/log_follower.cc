@@ -10,8 +10,8 @@
 #include "cli/http/answer.h"
 #include "cli/process/pause.h"
 #include "cli/snapshot/backup_download.h"
+#include "core/kv/types/capabilities.h"
 #include "core/storage/entry_mark.h"
-#include "io/system/wall_clock.h"
 
 namespace anchor::cli::backup {
 namespace {
@@ -23,6 +23,10 @@ constexpr Duration kIdlePause = 250ms;
 
 bool is_compacted(const std::expected<HttpReplyIn, Failure>& reply) {
   return !reply && reply.error().server_code == "compacted";
+}
+
+std::uint64_t level_in_reply(const HttpReplyIn& reply) {
+  return number_header(reply, "Anchor-Feature-Level").value_or(1);
 }
 
 }  // namespace
@@ -45,8 +49,8 @@ std::expected<Position, Failure> position_in(const std::expected<HttpReplyIn, Fa
   const auto applied_index = number_header(*reply, "X-Applied-Index");
   const auto revision = number_header(*reply, "Anchor-Revision");
   if (!cluster_id || !applied_index || !revision) return std::unexpected(foreign_reply("log"));
-  return Position{*cluster_id, *applied_index, *revision,
-                  layout_at(number_header(*reply, "Anchor-Feature-Level").value_or(1)), asked_ms};
+  return Position{*cluster_id, *applied_index, *revision, layout_at(level_in_reply(*reply)),
+                  asked_ms};
 }
 
 // A time from a clock that is ahead would make the backup seem complete, and old objects expired.
@@ -56,7 +60,7 @@ std::uint64_t LogFollower::checked_time(std::uint64_t asked_ms, const HttpReplyI
       curl_getdate(std::string(reply.header("Date").value_or("")).c_str(), nullptr);
   if (second < 0) return asked_ms;
   const std::uint64_t server_ms = 1000 * static_cast<std::uint64_t>(second);
-  const std::uint64_t now_ms = io::unix_now_ms();
+  const std::uint64_t now_ms = agent_.clock.now_ms();
   agent_.server_ahead_ms = server_ms > now_ms + kClocksDifferMs ? server_ms - now_ms : 0;
   if (asked_ms > server_ms + kClocksDifferMs || agent_.server_ahead_ms > 0) {
     agent_.log.failed(kTask, "a server's clock says " + local_time_text(server_ms) +
@@ -80,7 +84,7 @@ std::expected<Excerpt, Failure> LogFollower::ask(std::uint64_t from) {
     endpoints_ = std::move(usable);
     client_.emplace(options_for(endpoints_));
   }
-  const std::uint64_t asked_ms = io::unix_now_ms();
+  const std::uint64_t asked_ms = agent_.clock.now_ms();
   const HttpRequestOut request = log_request(from);
   auto reply = client_->send(request);
   // Each server cuts its log at another time.
@@ -95,9 +99,13 @@ std::expected<Excerpt, Failure> LogFollower::ask(std::uint64_t from) {
   const auto entries = decode_records(cluster_id_, from, Bytes::copy_of(reply->body));
   if (!entries) return std::unexpected(Failure{.cause = entries.error().message});
   position->asked_ms = checked_time(asked_ms, *reply);
-  return Excerpt{*position, entries->size(), std::move(reply->body),
-                 std::string(reply->header("Anchor-Previous-Entry").value_or("")),
-                 entries->empty() ? "" : storage::mark_of(entries->back())};
+  Excerpt excerpt{*position, entries->size(), std::move(reply->body),
+                  std::string(reply->header("Anchor-Previous-Entry").value_or("")),
+                  entries->empty() ? "" : storage::mark_of(entries->back())};
+  excerpt.is_dated = kv::level_has(level_in_reply(*reply), kv::Capability::kLoggedTime);
+  for (auto at = entries->rbegin(); at != entries->rend() && excerpt.logged_ms == 0; ++at)
+    excerpt.logged_ms = logged_ms_of(*at);
+  return excerpt;
 }
 
 std::expected<Duration, Failure> LogFollower::step(Progress& progress) {

@@ -26,9 +26,12 @@ Layout layout_of_snapshot(ByteView beginning) {
 // Passes a snapshot on while it arrives. Its name is known once its header has.
 class SnapshotUpload {
  public:
-  // `before`: what the cluster had reached before the snapshot was requested.
-  SnapshotUpload(const AgentState& agent, raft::ClusterId cluster_id, Reached before)
-      : agent_(agent), cluster_id_(cluster_id), before_(before) {}
+  // Construct it before the snapshot is requested.
+  explicit SnapshotUpload(const Work& work)
+      : agent_(work.agent),
+        progress_(work.progress),
+        cluster_id_(work.cluster_id),
+        before_(progress_.reached()) {}
 
   Result<void> append(std::string_view bytes) {
     object_.size_bytes += bytes.size();
@@ -38,8 +41,8 @@ class SnapshotUpload {
     const storage::SnapshotSummary* header = scan_.header();
     if (header == nullptr) return {};
     if (header->cluster_id != cluster_id_) return failure("the server belongs to another cluster");
-    object_ = {header->file.position.index.value(), header->revision.value(),
-               agent_.later_clock_ms(), agent_.archive.suffix(), object_.size_bytes};
+    object_ = {header->file.position.index.value(), header->revision.value(), progress_.latest_ms(),
+               agent_.archive.suffix(), object_.size_bytes};
     // A server without a quorum may send older data.
     object_.complete_ms = object_.revision >= before_.revision ? before_.time_ms : 0;
     object_.layout = layout_of_snapshot(as_bytes(beginning_));
@@ -58,6 +61,7 @@ class SnapshotUpload {
 
  private:
   const AgentState& agent_;
+  const Progress& progress_;
   const raft::ClusterId cluster_id_;
   const Reached before_;
   storage::SnapshotScan scan_;
@@ -74,11 +78,13 @@ class SnapshotKeeper {
 
   void run() {
     while (pause_for(std::min<Duration>(agent_.options.interval, 100ms), stop_)) {
+      upkeep_.record_jumps();
       if (BootClock::now() >= next_snapshot_ && work_.progress.snapshot_is_due() &&
           work_.claim.await_fresh(stop_) && !work_.reserve.is_in_use())
         take_snapshot();
       if (!stop_.stop_requested() && upkeep_.is_due()) upkeep_.run();
     }
+    upkeep_.record_jumps();
   }
 
  private:
@@ -114,7 +120,7 @@ class SnapshotKeeper {
     options.endpoints = agent_.endpoints.get();
     const auto first = static_cast<std::ptrdiff_t>(failures_ % options.endpoints.size());
     std::ranges::rotate(options.endpoints, options.endpoints.begin() + first);
-    SnapshotUpload upload(agent_, work_.cluster_id, work_.progress.reached());
+    SnapshotUpload upload(work_);
     Sink sink([&](std::string_view bytes) { return upload.append(bytes); });
     // Other threads use the real console.
     std::stringstream said;

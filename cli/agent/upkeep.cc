@@ -5,7 +5,6 @@
 #include <string>
 
 #include "cli/backup/backup_replay.h"
-#include "io/system/wall_clock.h"
 
 namespace anchor::cli::backup {
 namespace {
@@ -28,7 +27,8 @@ bool Upkeep::is_due() {
   const std::uint64_t stored_index = work_.progress.claim().last;
   const auto now = BootClock::now();
   if (work_.reserve.is_in_use()) return true;
-  const bool has_reason = stored_index != passed_index_ || io::unix_now_ms() >= next_expiry_ms_;
+  const bool has_reason =
+      stored_index != passed_index_ || work_.progress.present_ms() >= next_expiry_ms_;
   if (now >= (has_reason ? next_pass_ : next_idle_pass_)) return true;
   if (now < next_glance_ || stored_index == glanced_index_) return false;
   next_glance_ = now + 20 * agent_.options.interval;
@@ -48,6 +48,30 @@ void Upkeep::run() {
   next_pass_ = BootClock::now() + std::min(window / 4, (done ? 600 : 20) * agent_.options.interval);
   next_idle_pass_ = next_pass_;
   if (done && agent_.pays_for_requests()) next_idle_pass_ = BootClock::now() + kIdlePass;
+}
+
+void Upkeep::record_jumps() {
+  constexpr const char* kTask = "recording a jump of this machine's clock";
+  if (BootClock::now() < next_record_) return;
+  while (const auto jump = agent_.clock.unrecorded_jump()) {
+    if (const Result<void> done = record(*jump); !done) {
+      next_record_ = BootClock::now() + agent_.options.interval;
+      return agent_.log.failed(kTask, done.error().message);
+    }
+    agent_.clock.jump_recorded();
+    agent_.log.succeeded(kTask);
+    agent_.log.warn("this machine's clock has jumped from " + local_time_text(jump->from_ms) +
+                    " to " + local_time_text(jump->to_ms) + "; nothing expires sooner for that");
+    next_expiry_ms_ = 0;
+  }
+}
+
+Result<void> Upkeep::record(const ClockJump& jump) {
+  const auto catalog = read_recent_catalog(store_, work_.cluster_id);
+  if (!catalog) return std::unexpected(catalog.error());
+  const JumpObject object{catalog->jumps.empty() ? 1 : catalog->jumps.back().number + 1,
+                          catalog->snapshots.empty() ? 0 : catalog->snapshots.back().index, jump};
+  return work_.reserve.write(catalog->path(object.name()), "");
 }
 
 // `stored` is the progress from before the catalog was read.
@@ -84,6 +108,8 @@ Result<std::vector<SnapshotObject>> Upkeep::snapshots_to_keep(const Catalog& cat
     return false;
   };
   const std::uint64_t now_ms = work_.progress.present_ms();
+  // Ages are right only if the catalog has all jumps up to that time.
+  if (agent_.clock.unrecorded_jump()) return {};
   auto kept = choose_kept(catalog, agent_.options.retention, now_ms, is_sound);
   if (unreachable) return std::unexpected(*unreachable);
   next_expiry_ms_ = next_expiry_ms(catalog, agent_.options.retention, now_ms);
@@ -91,6 +117,7 @@ Result<std::vector<SnapshotObject>> Upkeep::snapshots_to_keep(const Catalog& cat
 }
 
 Result<void> Upkeep::pass() {
+  record_jumps();
   const ClaimObject stored = work_.progress.claim();
   auto catalog = read_recent_catalog(store_, work_.cluster_id);
   if (!catalog) return std::unexpected(catalog.error());

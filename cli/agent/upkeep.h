@@ -30,9 +30,12 @@ class Upkeep {
   // May look at the newest objects for that.
   bool is_due();
   void run();
+  // Stores the jumps that the agent's clock has made, for retention and for readers.
+  void record_jumps();
 
  private:
   Result<void> pass();
+  Result<void> record(const ClockJump& jump);
   void check(const Catalog& catalog, const ClaimObject& stored);
   Result<std::vector<SnapshotObject>> snapshots_to_keep(const Catalog& catalog);
 
@@ -47,6 +50,7 @@ class Upkeep {
   std::uint64_t next_expiry_ms_ = 0;
   BootClock::time_point next_glance_;
   std::uint64_t glanced_index_ = 0;
+  BootClock::time_point next_record_;
 };
 
 }  // namespace anchor::cli::backup

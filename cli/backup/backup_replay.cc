@@ -100,53 +100,33 @@ Replay::Replay(std::shared_ptr<const Archive> archive, storage::Snapshot loaded,
       origin_(std::move(origin)),
       time_{0, origin_.time_ms},
       had_access_control_(store_.access().enabled()),
-      segments_(archive_, cluster_id(), segments_after(span, index())) {
-  if (store_.settings().has(kv::Capability::kLoggedTime))
-    undated_until_ms_ = origin_.time_ms / 1000 * 1000 + 1000;
-}
-
-Result<const DatedEntry*> Replay::next_entry() {
-  while (next_entry_ == entries_.size() || entries_[next_entry_].entry.index.value() <= index()) {
-    if (next_entry_ < entries_.size()) {
-      time_of(entries_[next_entry_++]);
-    } else if (segments_.is_at_end()) {
-      return nullptr;
-    } else {
-      entries_.clear();
-      next_entry_ = 0;
-      auto entries = segments_.next();
-      if (!entries) return std::unexpected(entries.error());
-      entries_ = *std::move(entries);
-    }
-  }
-  return &entries_[next_entry_];
-}
-
-Interval Replay::time_of(const DatedEntry& dated) {
-  if (const auto* command = std::get_if<raft::Command>(&dated.entry.payload)) {
-    if (const std::uint64_t second = kv::time_s_of(command->payload); second != 0) {
-      second_ = second;
-      const std::uint64_t time_ms = 1000 * second;
-      const auto [from_ms, to_ms] = dated.committed;
-      clocks_differ_ms_ = std::max({clocks_differ_ms_, std::max(from_ms, time_ms) - time_ms,
-                                    time_ms - std::min(to_ms, time_ms)});
-    }
-  }
-  if (second_ != 0) return {second_ * 1000, second_ * 1000 + 1000};
-  const std::uint64_t to_ms = std::min(dated.committed.to_ms, undated_until_ms_);
-  return {std::min(dated.committed.from_ms, to_ms), to_ms};
-}
+      log_({archive_, cluster_id(), segments_after(span, index())},
+           store_.settings().has(kv::Capability::kLoggedTime) ? origin_.time_ms / 1000 * 1000 + 1000
+                                                              : UINT64_MAX) {}
 
 Result<void> Replay::advance(const Point& point, const Observer* observer) {
+  // From the latest time that was reached, to the point.
+  Interval left{0, point.time_ms.value_or(UINT64_MAX)};
+  const auto reach = [&left](std::uint64_t time_ms) {
+    if (time_ms <= left.to_ms) left.from_ms = std::max(left.from_ms, time_ms);
+  };
+  reach(time_.to_ms);
+  std::uint64_t included_index = 0;
   while (store_.revision().value() < point.revision.value_or(UINT64_MAX) &&
          index() < point.index.value_or(UINT64_MAX)) {
-    const auto next = next_entry();
+    const auto next = log_.entry_after(index());
     if (!next) return std::unexpected(next.error());
     if (*next == nullptr) break;
-    const raft::Entry& entry = (*next)->entry;
+    const raft::Entry& entry = **next;
     if (const auto* logged = std::get_if<raft::Command>(&entry.payload)) {
-      const Interval time = time_of(**next);
-      if (time.to_ms > point.time_ms.value_or(UINT64_MAX)) break;
+      const Interval time = log_.time();
+      reach(time.to_ms);
+      if (time.to_ms > left.to_ms && index() >= included_index) {
+        const auto found = log_.find_return_to(left);
+        if (!found) return std::unexpected(found.error());
+        if (*found == 0) break;
+        included_index = *found;
+      }
       const auto command = kv::command_to_apply(logged->payload, entry.term.value());
       if (!command && !kv::decode_command(logged->payload)) ++unknown_commands_;
       if (auto applied = command ? apply(*command, time, observer) : Result<void>(); !applied)
@@ -157,7 +137,6 @@ Result<void> Replay::advance(const Point& point, const Observer* observer) {
       meta_.configuration_index = entry.index;
     }
     meta_.position = {entry.index, entry.term};
-    ++next_entry_;
   }
   return {};
 }
@@ -188,7 +167,7 @@ Result<void> Replay::check(const kv::Command& command) {
   if (sound) return {};
   if (unknown_commands_ > 0) return failure(kUnknownCommands);
   return std::unexpected(
-      archive_->damage(path_of(cluster_id(), segments_.last()), sound.error().message));
+      archive_->damage(path_of(cluster_id(), log_.segment()), sound.error().message));
 }
 
 Result<void> Replay::apply(const kv::Command& command, Interval time, const Observer* observer) {

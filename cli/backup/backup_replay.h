@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "cli/backup/catalog.h"
-#include "cli/backup/segment_reader.h"
+#include "cli/backup/log_cursor.h"
 #include "core/kv/store/store.h"
 #include "core/storage/snapshot_codec.h"
 
@@ -23,6 +23,7 @@ struct Point {
   std::optional<std::uint64_t> revision{};
   std::optional<std::uint64_t> time_ms{};  // after the writes that are known to be earlier
   std::optional<std::uint64_t> index{};
+  bool is_relative = false;  // the time was counted back from this machine's clock
 };
 
 inline constexpr const char* kUnknownCommands =
@@ -50,6 +51,9 @@ class Replay {
 
   // Applies entries up to the point, or to the span's end if that comes first. Fails if an object
   // is damaged, or if the state differs from the one that the cluster had agreed on.
+  //
+  // If a clock was set back, the log may pass a time more than once. The replay then includes the
+  // command with the latest time before the point.
   Result<void> advance(const Point& point, const Observer* observer = nullptr);
   // Applies the entries before the next revision. They may change users, rights and settings. After
   // an error, it has applied those that could be read.
@@ -67,8 +71,7 @@ class Replay {
   std::uint64_t agreed_digests() const { return agreed_digests_; }
   // Returns the revision at the last of these digests; zero before the first.
   std::uint64_t agreed_revision() const { return agreed_revision_; }
-  // Returns by how much a time in the log has missed the interval in which the agent saw it.
-  std::uint64_t clocks_differ_ms() const { return clocks_differ_ms_; }
+  const ClockSigns& clock_signs() const { return log_.signs(); }
   // Returns whether access control was on at any moment of the replay.
   bool had_access_control() const { return had_access_control_; }
   // Returns the number of commands that this version cannot decode. Servers skip such, too.
@@ -82,9 +85,6 @@ class Replay {
   Replay(std::shared_ptr<const Archive> archive, storage::Snapshot loaded, const Span& span,
          SnapshotObject origin);
 
-  // Returns null at the end of the span.
-  Result<const DatedEntry*> next_entry();
-  Interval time_of(const DatedEntry& dated);
   // Returns an error if the command's compressed values do not expand in the present state.
   Result<void> check(const kv::Command& command);
   Result<void> apply(const kv::Command& command, Interval time, const Observer* observer);
@@ -98,17 +98,9 @@ class Replay {
   std::uint64_t agreed_digests_ = 0;
   std::uint64_t checked_revision_ = 0;  // at the last digest, on which no verdict may have followed
   std::uint64_t agreed_revision_ = 0;
-  std::uint64_t clocks_differ_ms_ = 0;
   bool had_access_control_;
   std::uint64_t unknown_commands_ = 0;
-
-  SegmentReader segments_;
-  std::vector<DatedEntry> entries_;  // of its last segment
-  std::size_t next_entry_ = 0;
-  // The time in the last dated command; zero before the first.
-  std::uint64_t second_ = 0;
-  // If the log is dated, commands before the first dated one are from this time or earlier.
-  std::uint64_t undated_until_ms_ = UINT64_MAX;
+  LogCursor log_;
 };
 
 }  // namespace anchor::cli::backup

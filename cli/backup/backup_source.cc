@@ -6,6 +6,7 @@
 #include <ranges>
 #include <utility>
 
+#include "cli/backup/timeline.h"
 #include "cli/backup/typed_time.h"
 #include "core/base/text.h"
 #include "core/raft/types/successor.h"
@@ -18,6 +19,8 @@ namespace {
 constexpr const char* kListHint = "'anchorctl backup list' shows what can be restored";
 // A running agent is a few seconds behind.
 constexpr std::uint64_t kUsualLagMs = 10'000;
+// An idle agent saves requests to a bucket.
+constexpr Duration kIdleLagInBucket = 150s;
 
 std::uint64_t end_ms_of(const SpansOfClusters& all, const Catalog& catalog) {
   const std::vector<Span>& spans = all.at(catalog.cluster_id);
@@ -33,11 +36,22 @@ bool reaches(const Span& span, const Point& point) {
          point.time_ms.value_or(UINT64_MAX);
 }
 
+// Returns the highest index that a snapshot from before the point can have.
+std::uint64_t last_index_before(const Catalog& catalog, const Point& point) {
+  return point.time_ms ? Timeline(catalog).index_at(*point.time_ms) : UINT64_MAX;
+}
+
+std::string describe_jump(const ClockJump& jump) {
+  return "a clock jumped from " + local_time_text(jump.from_ms) + " to " +
+         local_time_text(jump.to_ms) + " while the backup was written";
+}
+
 // Returns the catalog's last span that has the point, or begins before it.
 std::optional<Span> span_with(const SpansOfClusters& all, const Catalog& catalog,
                               const Point& point) {
+  const std::uint64_t last_index = last_index_before(catalog, point);
   for (const Span& span : std::views::reverse(all.at(catalog.cluster_id))) {
-    if (reaches(span, point)) return span;
+    if (reaches(span, point) && span.snapshots.front().index <= last_index) return span;
   }
   return std::nullopt;
 }
@@ -83,14 +97,20 @@ bool can_continue(const Replay& replay, const Source::Place& place, const Point&
 
 }  // namespace
 
+Result<Point> parse_time_point(std::string_view text) {
+  const auto time_ms = parse_typed_time(text, io::unix_now_ms());
+  if (!time_ms) return std::unexpected(time_ms.error());
+  return Point{.time_ms = *time_ms, .is_relative = is_relative_time(text)};
+}
+
 Result<Point> parse_point(std::string_view text) {
   if (parse_number(trimmed(text))) {
     const auto revision = parse_number(trimmed(text), 1, io::kLastNumber);
     return revision ? Result<Point>({.revision = *revision}) : std::unexpected(revision.error());
   }
-  const auto time_ms = parse_typed_time(text, io::unix_now_ms());
-  if (time_ms) return Point{.time_ms = *time_ms};
-  return failure("expected a revision or a time: " + time_ms.error().message);
+  auto point = parse_time_point(text);
+  if (point) return point;
+  return failure("expected a revision or a time: " + point.error().message);
 }
 
 Argument SourceFlags::declare(Arguments& arguments, const char* from_kind, const char* from_help) {
@@ -125,8 +145,8 @@ bool names_backup(const std::string& url) {
 }
 
 std::string Age::text() const {
-  return "complete up to " + local_time_text(complete_ms) + ", " + monitor::span_of_time(age) +
-         " ago";
+  return "complete up to " + local_time_text(complete_ms) + ", " +
+         (ahead_ms > kClockJumpMs ? "which is in the future" : monitor::span_of_time(age) + " ago");
 }
 
 std::expected<Source, Failure> Source::open(const SourceFlags& flags, const Context& context) {
@@ -159,15 +179,19 @@ Age Source::age_of(const Catalog& catalog) const {
            !ran_together(spans_, catalog, other);
   };
   const auto age_ms = static_cast<std::int64_t>(io::ms_since(complete_ms));
-  return {complete_ms, std::chrono::milliseconds(age_ms), std::ranges::any_of(catalogs_, replaces)};
+  return {complete_ms, std::chrono::milliseconds(age_ms), std::ranges::any_of(catalogs_, replaces),
+          minus_or_zero(complete_ms, io::unix_now_ms())};
 }
 
 bool Source::warn_if_older(const Catalog& catalog, Duration limit) const {
   const Age age = age_of(catalog);
-  if (age.is_replaced || age.age <= limit) return false;
-  print_warning("the backup of cluster " + hex16(catalog.cluster_id.value()) + " is old: it is " +
-                    age.text() + ", and lacks all later writes",
-                *context_);
+  const bool is_ahead = age.ahead_ms > kClocksDifferMs;
+  if (age.is_replaced || (age.age <= limit && !is_ahead)) return false;
+  const std::string finding = is_ahead ? " has an unknown age: it is " + age.text() +
+                                             "; check this machine's clock and the agent's"
+                                       : " is old: it is " + age.text() +
+                                             " by this machine's clock, and lacks all later writes";
+  print_warning("the backup of cluster " + hex16(catalog.cluster_id.value()) + finding, *context_);
   return true;
 }
 
@@ -256,8 +280,9 @@ Failure Source::explained(const Error& error, const Place& place, std::string hi
 
 std::expected<Replay, Failure> Source::begin(const Place& place, const Point& point) const {
   const std::vector<SnapshotObject>& snapshots = place.span.snapshots;
+  const std::uint64_t last_index = last_index_before(*place.catalog, point);
   for (std::size_t at = snapshots.size() - 1;; --at) {
-    if (at > 0 && !precedes(snapshots[at], point)) continue;
+    if (at > 0 && (!precedes(snapshots[at], point) || snapshots[at].index > last_index)) continue;
     auto replay = Replay::begin(archive_, place.catalog->cluster_id, place.span, snapshots[at]);
     if (replay) return *std::move(replay);
     if (at == 0 || replay.error().kind == Error::Kind::kUnreachable)
@@ -284,6 +309,41 @@ void Source::warn_of_missing_data(const Place& place, const Point& point) const 
     print_warning("the backup of cluster " + hex16(other.cluster_id.value()) +
                       " is not used, because it has no snapshot",
                   *context_);
+  }
+}
+
+void Source::warn_of_clock_once(const std::string& cause) const {
+  if (std::exchange(has_warned_of_clock_, true)) return;
+  print_warning(
+      cause + ", so the time may select the wrong revision; 'anchorctl history' finds one",
+      *context_);
+}
+
+void Source::warn_of_clocks(const Point& point) const {
+  if (!point.time_ms) return;
+  for (const Catalog& catalog : catalogs_) {
+    if (const auto jump = Timeline(catalog).jump_affecting(*point.time_ms))
+      warn_of_clock_once(describe_jump(*jump));
+  }
+  // A stopped agent cannot be told from a clock that is ahead.
+  const Age age = age_of(catalogs_.back());
+  const bool is_bucket = has_s3_scheme(archive_->store->location(""));
+  const Duration usual_age =
+      std::chrono::milliseconds(kUsualLagMs) + (is_bucket ? kIdleLagInBucket : Duration());
+  if (point.is_relative && (age.ahead_ms > kClockJumpMs || age.age > usual_age)) {
+    print_warning("by this machine's clock, the time means " + local_time_text(*point.time_ms) +
+                      ", and the backup is " + age.text() +
+                      "; if the agent is up to date, one of the two clocks is wrong",
+                  *context_);
+  }
+}
+
+void Source::warn_of_clocks(const Replay& replay) const {
+  const ClockSigns& signs = replay.clock_signs();
+  if (signs.setback) warn_of_clock_once(describe_jump(*signs.setback));
+  if (signs.differ_ms > kUsualLagMs) {
+    warn_of_clock_once("a leader's clock and the agent's differed by " +
+                       std::to_string(signs.differ_ms / 1000) + " s");
   }
 }
 
@@ -318,6 +378,7 @@ std::expected<Replay, Failure> Source::advance_within(Place place, const Point& 
 
 std::expected<Replay, Failure> Source::replay_to(const Point& point,
                                                  std::optional<Replay> earlier) const {
+  warn_of_clocks(point);
   const auto place = find(point);
   if (!place) return std::unexpected(place.error());
   if (earlier && !can_continue(*earlier, *place, point)) earlier.reset();
@@ -330,13 +391,7 @@ std::expected<Replay, Failure> Source::replay_to(const Point& point,
   }
   warn_of_missing_data(*place, point);
   if (replay->unknown_commands() > 0) print_warning(kUnknownCommands, *context_);
-  if (point.time_ms && replay->clocks_differ_ms() > kUsualLagMs) {
-    print_warning(
-        "a leader's clock and the agent's differed by " +
-            std::to_string(replay->clocks_differ_ms() / 1000) +
-            " s, so the time may select the wrong revision; 'anchorctl history' finds one",
-        *context_);
-  }
+  if (point.time_ms) warn_of_clocks(*replay);
   return replay;
 }
 

@@ -14,7 +14,9 @@
 
 namespace anchor::cli::backup {
 
-// Parses a revision, or a time as parse_typed_time() does.
+// Parses a time as parse_typed_time() does.
+Result<Point> parse_time_point(std::string_view text);
+// Parses a revision or such a time.
 Result<Point> parse_point(std::string_view text);
 
 // The flags with which a verb reads a backup.
@@ -44,6 +46,8 @@ struct Age {
   Duration age{};
   // A restored cluster has taken its place, so it no longer grows.
   bool is_replaced = false;
+  // By how much `complete_ms` lies in the future of this machine's clock.
+  std::uint64_t ahead_ms = 0;
 
   // Returns "complete up to TIME, 5m 03s ago".
   std::string text() const;
@@ -70,7 +74,8 @@ class Source {
   std::uint64_t highest_revision() const { return highest_revision_; }
   // Requires: the catalog is one of this source's.
   Age age_of(const Catalog& catalog) const;
-  // Warns if the backup is older than `limit`, and should have grown. Returns whether it is.
+  // Warns if the backup is older than `limit`, and should have grown, or if a wrong clock hides
+  // its age. Returns whether it has warned.
   bool warn_if_older(const Catalog& catalog, Duration limit) const;
 
   struct Place {
@@ -93,6 +98,10 @@ class Source {
   std::expected<bool, Failure> ends_with_access_control(raft::ClusterId cluster_id) const;
   // Warns if the backup lacks writes before the point that the user may expect.
   void warn_of_missing_data(const Place& place, const Point& point) const;
+  // Warns if a wrong clock may make the point's time select another revision than the user means.
+  // The first function judges by the objects' names, the second by the log that was replayed.
+  void warn_of_clocks(const Point& point) const;
+  void warn_of_clocks(const Replay& replay) const;
 
  private:
   explicit Source(const Context& context) : context_(&context) {}
@@ -101,8 +110,10 @@ class Source {
                                                 std::optional<Replay> earlier) const;
   // Adds the cause if a missing object has expired since the source was opened.
   Failure explained(const Error& error, const Place& place, std::string hint = {}) const;
+  void warn_of_clock_once(const std::string& cause) const;
 
   const Context* context_;
+  mutable bool has_warned_of_clock_ = false;
   std::shared_ptr<const Archive> archive_;
   std::vector<Catalog> catalogs_;
   SpansOfClusters spans_;  // of the catalogs, as they were opened

@@ -4,6 +4,8 @@
 #include <set>
 #include <sstream>
 
+#include <map>
+#include "cli/backup/timeline.h"
 #include "core/base/crc32c.h"
 #include "core/base/text.h"
 
@@ -48,6 +50,10 @@ Result<void> set_expired_apart(ObjectStore& store, Catalog& catalog) {
                    snapshot.index < catalog.expired_index &&
                        std::ranges::count(catalog.kept, snapshot.name()) == 0);
   });
+  std::erase_if(catalog.jumps, [&](const JumpObject& jump) {
+    return expires(catalog.path(jump.name()),
+                   !catalog.snapshots.empty() && jump.snapshot < catalog.snapshots.front().index);
+  });
   for (const KeptObject& mark : *marks)
     expires(catalog.path(mark.name()), mark.index < catalog.expired_index);
   return {};
@@ -63,10 +69,16 @@ void extend(Reached& end, const Reached& other) {
   end = {std::max(end.revision, other.revision), std::max(end.time_ms, other.time_ms)};
 }
 
+// Returns for each layout the first position with a later one.
 template <typename Object>
-std::uint64_t begin_of_second_layout(const std::vector<Object>& objects) {
-  const auto first = std::ranges::find(objects, Layout::kSecond, &Object::layout);
-  return first == objects.end() ? UINT64_MAX : first->position();
+std::map<Layout, std::uint64_t> ends_of_layouts(const std::vector<Object>& objects) {
+  std::map<Layout, std::uint64_t> ends;
+  for (const Layout layout : kLayouts) {
+    const auto later =
+        std::ranges::find_if(objects, [=](const Object& each) { return each.layout > layout; });
+    ends[layout] = later == objects.end() ? UINT64_MAX : later->position();
+  }
+  return ends;
 }
 
 std::set<std::string> suffixes_in(const Catalog& catalog) {
@@ -91,6 +103,9 @@ Result<Catalog> read_catalog_from(ObjectStore& store, raft::ClusterId cluster_id
   auto snapshots = list_all_layouts<SnapshotObject>(store, cluster_id, kSnapshotFolder);
   if (!snapshots) return std::unexpected(snapshots.error());
   catalog.snapshots = *std::move(snapshots);
+  auto jumps = list_objects<JumpObject>(store, catalog.path(kClockFolder));
+  if (!jumps) return std::unexpected(jumps.error());
+  catalog.jumps = *std::move(jumps);
   if (auto done = set_expired_apart(store, catalog); !done) return std::unexpected(done.error());
   return catalog;
 }
@@ -117,14 +132,14 @@ std::string Catalog::folder() const {
 std::vector<Span> Catalog::spans() const {
   std::vector<Span> spans;
   auto next = segments.begin();
-  const std::uint64_t second_log_from = begin_of_second_layout(segments);
-  const std::uint64_t second_snapshots_from = begin_of_second_layout(snapshots);
+  const auto log_ends = ends_of_layouts(segments);
+  const auto snapshot_ends = ends_of_layouts(snapshots);
   for (const SnapshotObject& snapshot : snapshots) {
     const bool is_covered = !spans.empty() && snapshot.index <= spans.back().last_index;
-    // An older agent may store one more snapshot after the raise to level 6. That has plain values
-    // and no dictionaries, so the log cannot continue it.
-    if (snapshot.layout == Layout::kFirst && (snapshot.index >= second_snapshots_from ||
-                                              (is_covered && snapshot.index >= second_log_from))) {
+    // An older agent may store one more snapshot after the feature level was raised. That has the
+    // agent's level, so the log cannot continue it.
+    if (snapshot.index >= snapshot_ends.at(snapshot.layout) ||
+        (is_covered && snapshot.index >= log_ends.at(snapshot.layout))) {
       continue;
     }
     if (!is_covered) spans.push_back({.last_index = snapshot.index});
@@ -143,6 +158,8 @@ std::vector<Span> Catalog::spans() const {
   // Without writes, only the claim says that time has passed.
   if (claim && !spans.empty() && std::max(claim->last, claim->snapshot) <= spans.back().last_index)
     extend(spans.back().end, {.time_ms = claim->time_ms});
+  const Timeline timeline(*this);
+  for (Span& span : spans) span.end.time_ms = timeline.end_ms_of(span);
   return spans;
 }
 

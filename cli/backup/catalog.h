@@ -26,10 +26,11 @@ struct Catalog {
   std::vector<SnapshotObject> snapshots{};
   std::vector<SegmentObject> segments{};
   std::optional<ClaimObject> claim{};
+  std::vector<JumpObject> jumps{};
   // The newest KeptObject, and its lines.
   std::uint64_t expired_index = 0;
   std::vector<std::string> kept{};
-  // The paths of the snapshots and KeptObjects that wait to be removed.
+  // The paths of the snapshots, KeptObjects and JumpObjects that wait to be removed.
   std::vector<std::string> expired{};
   // The log up to this entry was not listed.
   std::uint64_t unlisted_index = 0;

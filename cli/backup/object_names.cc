@@ -59,12 +59,13 @@ std::optional<Object> if_named(Object object, const char* folder, const Listed& 
 }  // namespace
 
 Layout layout_at(std::uint64_t feature_level) {
+  if (kv::level_has(feature_level, kv::Capability::kFairLogins)) return Layout::kThird;
   return kv::level_has(feature_level, kv::Capability::kCompression) ? Layout::kSecond
                                                                     : Layout::kFirst;
 }
 
 std::string layout_folder(Layout layout) {
-  return layout == Layout::kFirst ? "v1/" : "v2/";
+  return {'v', static_cast<char>('1' + static_cast<int>(layout)), '/'};
 }
 
 std::string cluster_folder(raft::ClusterId id, Layout layout) {
@@ -121,6 +122,18 @@ std::string KeptObject::name() const {
 std::optional<KeptObject> KeptObject::parse(const Listed& listed) {
   const auto numbers = numbers_of(listed.name, "");
   return numbers ? if_named(KeptObject{numbers->front()}, kKeptFolder, listed) : std::nullopt;
+}
+
+std::string JumpObject::name() const {
+  return kClockFolder + leading(number) + field('s', snapshot) + field('f', jump.from_ms) +
+         field('t', jump.to_ms);
+}
+
+std::optional<JumpObject> JumpObject::parse(const Listed& listed) {
+  const auto numbers = numbers_of(listed.name, "sft");
+  if (!numbers) return std::nullopt;
+  const auto [number, snapshot, from_ms, to_ms] = *numbers;
+  return if_named(JumpObject{number, snapshot, {from_ms, to_ms}}, kClockFolder, listed);
 }
 
 std::string ClaimObject::name() const {

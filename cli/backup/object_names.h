@@ -15,25 +15,28 @@
 // describes a backup (docs/reference/data-format.md). Times are Unix times by the agent's clock.
 namespace anchor::cli::backup {
 
-// Layout 2 adds a second folder for the snapshots and segments that readers of layout 1 would
+// Each layout adds a folder for the snapshots and segments that readers of earlier layouts would
 // misread. Those readers refuse a backup that has this folder.
-enum class Layout : std::uint8_t { kFirst, kSecond };
-inline constexpr std::array kLayouts{Layout::kFirst, Layout::kSecond};
+enum class Layout : std::uint8_t { kFirst, kSecond, kThird };
+inline constexpr std::array kLayouts{Layout::kFirst, Layout::kSecond, Layout::kThird};
 
 // Returns the layout for the data of a cluster at this level.
 Layout layout_at(std::uint64_t feature_level);
-// Returns "v1/" or "v2/".
+// Returns "v1/", "v2/" and so on.
 std::string layout_folder(Layout layout);
 
 inline constexpr const char* kSnapshotFolder = "snapshots/";
 inline constexpr const char* kLogFolder = "log/";
 inline constexpr const char* kKeptFolder = "kept/";
 inline constexpr const char* kClaimFolder = "agent/";
+inline constexpr const char* kClockFolder = "clock/";
 
 // Clocks that are set differ by less than this.
 inline constexpr std::uint64_t kClocksDifferMs = 60'000;
+// A smaller step of a clock does not count as a jump.
+inline constexpr std::uint64_t kClockJumpMs = 10'000;
 
-// Returns the folder that holds the four above. The last two are always in that of the first
+// Returns the folder that holds the five above. The last three are always in that of the first
 // layout.
 std::string cluster_folder(raft::ClusterId id, Layout layout = Layout::kFirst);
 // Parses 16 hexadecimal digits.
@@ -100,6 +103,22 @@ struct ClaimObject {
 
   std::string name() const;
   static std::optional<ClaimObject> parse(const Listed& listed);
+};
+
+// The times that a clock has shown just before and just after it was set.
+struct ClockJump {
+  std::uint64_t from_ms = 0;
+  std::uint64_t to_ms = 0;
+};
+
+// An empty object. Says that an agent has seen its clock jump.
+struct JumpObject {
+  std::uint64_t number = 0;    // gives the order of the jumps
+  std::uint64_t snapshot = 0;  // snapshots with a higher index were stored after the jump
+  ClockJump jump{};
+
+  std::string name() const;
+  static std::optional<JumpObject> parse(const Listed& listed);
 };
 
 // Returns the name of a snapshot or a segment in the store.

@@ -5,6 +5,8 @@
 #include <ranges>
 #include <utility>
 
+#include <tuple>
+#include "core/base/arithmetic.h"
 #include "core/base/text.h"
 
 namespace anchor::cli::backup {
@@ -27,6 +29,19 @@ std::uint64_t in_ms(Duration duration) {
   return static_cast<std::uint64_t>(duration / 1ms);
 }
 
+// Returns the snapshot's time as the present clock would have given it, so that no recorded jump
+// adds to its age. A jump may be recorded late or not at all, so the time never moves back beyond
+// that of the name.
+std::uint64_t adjusted_ms(const Catalog& catalog, const SnapshotObject& snapshot) {
+  std::uint64_t time_ms = snapshot.time_ms;
+  for (const JumpObject& object : catalog.jumps) {
+    if (object.snapshot < snapshot.index) continue;
+    const std::uint64_t age_ms = minus_or_zero(object.jump.from_ms, time_ms);
+    time_ms = std::max(snapshot.time_ms, minus_or_zero(object.jump.to_ms, age_ms));
+  }
+  return time_ms;
+}
+
 // Returns the snapshots at which the log could begin. Leaves out those that seem older than an
 // earlier one, since the clock was behind then. Also leaves out those of an earlier layout, which
 // the log may not continue (Catalog::spans).
@@ -35,8 +50,9 @@ std::vector<SnapshotObject> before_window(const Catalog& catalog, Duration windo
   std::vector<SnapshotObject> old;
   std::uint64_t latest_ms = 0;
   for (const SnapshotObject& snapshot : catalog.snapshots) {
-    if (snapshot.time_ms < latest_ms || snapshot.time_ms > now_ms + kClocksDifferMs) continue;
-    latest_ms = snapshot.time_ms;
+    const std::uint64_t time_ms = adjusted_ms(catalog, snapshot);
+    if (time_ms < latest_ms || time_ms > now_ms + kClocksDifferMs) continue;
+    latest_ms = time_ms;
     if (snapshot.layout < catalog.snapshots.back().layout) continue;
     if (snapshot.index > catalog.expired_index && latest_ms + in_ms(window) <= now_ms)
       old.push_back(snapshot);
@@ -130,15 +146,21 @@ std::vector<SnapshotObject> choose_kept(
   const auto base = std::find_if(old.rbegin(), old.rend(), is_good);
   if (base == old.rend()) return {};
   // The first sound snapshot of a period stays its choice when later ones are added.
-  std::map<std::pair<Duration, std::uint64_t>, const SnapshotObject*> choices;
+  // After a jump, the clock may pass through a period for the second time.
+  std::map<std::tuple<Duration, std::uint64_t, std::ptrdiff_t>, const SnapshotObject*> choices;
   std::vector<SnapshotObject> kept;
   for (const SnapshotObject& snapshot : catalog.snapshots) {
     if (snapshot.index >= base->index) break;
+    const std::uint64_t time_ms = adjusted_ms(catalog, snapshot);
+    const auto setbacks = std::ranges::count_if(catalog.jumps, [&](const JumpObject& object) {
+      return object.snapshot < snapshot.index && object.jump.to_ms < object.jump.from_ms;
+    });
     bool stays = false;
     for (const auto& [period, count] : retention.series) {
+      // A jump moves the period as a whole, so that it does not end sooner.
       const std::uint64_t number = snapshot.time_ms / in_ms(period);
-      if (number + count < now_ms / in_ms(period)) continue;
-      const SnapshotObject*& choice = choices[{period, number}];
+      if ((number + count + 1) * in_ms(period) + (time_ms - snapshot.time_ms) <= now_ms) continue;
+      const SnapshotObject*& choice = choices[{period, number, setbacks}];
       if (choice != nullptr && is_good(*choice)) continue;
       choice = &snapshot;
       stays = true;
@@ -154,7 +176,7 @@ std::uint64_t next_expiry_ms(const Catalog& catalog, const Retention& retention,
   std::uint64_t next_ms = UINT64_MAX;
   if (!retention.window) return next_ms;
   for (const SnapshotObject& snapshot : catalog.snapshots) {
-    const std::uint64_t leaves_ms = snapshot.time_ms + in_ms(*retention.window);
+    const std::uint64_t leaves_ms = adjusted_ms(catalog, snapshot) + in_ms(*retention.window);
     if (leaves_ms > now_ms) next_ms = std::min(next_ms, leaves_ms);
   }
   return next_ms;

@@ -4,6 +4,7 @@
 
 #include "core/codec/frame.h"
 #include "core/codec/record_codec.h"
+#include "core/kv/commands/command.h"
 
 namespace anchor::cli::backup {
 namespace {
@@ -19,6 +20,11 @@ std::uint64_t number_at(const Bytes& bytes, std::size_t offset) {
 }
 
 }  // namespace
+
+std::uint64_t logged_ms_of(const raft::Entry& entry) {
+  const auto* command = std::get_if<raft::Command>(&entry.payload);
+  return command != nullptr ? std::uint64_t{1000} * kv::time_s_of(command->payload) : 0;
+}
 
 Result<std::vector<raft::Entry>> decode_records(raft::ClusterId cluster_id, std::uint64_t first,
                                                 const Bytes& records) {

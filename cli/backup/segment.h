@@ -29,6 +29,9 @@ struct DatedEntry {
   Interval committed;  // by the agent's clock
 };
 
+// Returns the Unix time that the leader has put into the entry; zero if it has none.
+std::uint64_t logged_ms_of(const raft::Entry& entry);
+
 // Decodes records that begin with the entry `first`. They may be untrusted.
 Result<std::vector<raft::Entry>> decode_records(raft::ClusterId cluster_id, std::uint64_t first,
                                                 const Bytes& records);

@@ -59,6 +59,14 @@ void SegmentReader::fetch_ahead() {
   }
 }
 
+// A segment's name has the time of its end, so the one before it tells when it begins.
+void SegmentReader::end_after(std::uint64_t time_ms) {
+  const auto is_later = [&](std::size_t from_end) {
+    return segments_[segments_.size() - from_end].reached.time_ms > time_ms + kClockJumpMs;
+  };
+  while (segments_.size() > next_ + 1 && is_later(1) && is_later(2)) segments_.pop_back();
+}
+
 Result<std::vector<DatedEntry>> SegmentReader::next() {
   fetch_ahead();
   const auto fetched = std::move(fetched_.front());

@@ -29,6 +29,8 @@ class SegmentReader {
   bool is_at_end() const { return next_ == segments_.size(); }
   // Requires: not at the end.
   Result<std::vector<DatedEntry>> next();
+  // Drops the segments that are well after this time by their names.
+  void end_after(std::uint64_t time_ms);
   // Returns the segment that next() has last read.
   const SegmentObject& last() const { return segments_[next_ - 1]; }
 

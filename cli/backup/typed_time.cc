@@ -161,6 +161,11 @@ Result<std::uint64_t> parse_typed_time(std::string_view text, std::uint64_t now_
                  local_time_text(in_ms(*moments.rbegin())));
 }
 
+bool is_relative_time(std::string_view text) {
+  const std::string plain = lower_case(unquoted(text));
+  return plain == "now" || plain.ends_with("ago");
+}
+
 std::string local_time_text(std::uint64_t time_ms) {
   tzset();
   const std::tm fields = fields_at(static_cast<std::time_t>(time_ms / 1000), std::nullopt);

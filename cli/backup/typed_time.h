@@ -15,6 +15,9 @@ namespace anchor::cli::backup {
 // without a date is the last such time.
 Result<std::uint64_t> parse_typed_time(std::string_view text, std::uint64_t now_ms);
 
+// Returns whether the text is "now" or ends with "ago".
+bool is_relative_time(std::string_view text);
+
 // Returns "2026-03-01T14:30:05+01:00" in the local zone, which parse_typed_time() accepts.
 std::string local_time_text(std::uint64_t time_ms);
 // Returns such a time if the interval lies within one second; otherwise "FROM to TO" or

@@ -53,6 +53,7 @@ class BackupHistory {
       if (first && first->mod_revision() > shown_) take_({Version::of(*first)});
       advanced = replay->advance(period_.to, &observer);
     }
+    if (from.time_ms || period_.to.time_ms) source_.warn_of_clocks(*replay);
     shown_ = replay->store().revision();
     if (advanced) return {};
     return std::unexpected(backup::backup_failure(advanced.error()));
@@ -131,6 +132,8 @@ std::expected<void, Failure> history_in_cluster(const Selection& selection, cons
 std::expected<void, Failure> history_in_backup(const backup::Source& source,
                                                const Selection& selection, const Period& period,
                                                const Context& context, const TakeEntry& take) {
+  if (period.from) source.warn_of_clocks(*period.from);
+  source.warn_of_clocks(period.to);
   const auto last = source.find(period.to);
   if (!last) return std::unexpected(last.error());
   if (period.from && period.from->revision > last->span.end.revision)

@@ -233,6 +233,8 @@ ExitCode BackupVerifyVerb::run(const Context& context) const {
       continue;
     failed = {ExitCode::kLocalFile, "the backup is older than --max-age",
               "check its agent. If that cluster is gone for good, name the others with --cluster"};
+    if (ages.back().ahead_ms > 0)
+      failed = {ExitCode::kLocalFile, "--max-age cannot be checked, because a clock is wrong"};
   }
   Json clusters = Json::array();
   for (backup::Catalog& catalog : source->catalogs()) {
@@ -272,13 +274,9 @@ class BackupRestoreVerb final : public BackupReaderVerb {
     arguments.number("--revision", "restore this revision (default: the newest)", {.low = 1},
                      point_.revision);
     arguments
-        .parsed(
-            "--at", "TIME",
-            "restore the data as it was at this time, such as '2026-03-01 14:30' or '10m ago'",
-            [](const std::string& text) {
-              return backup::parse_typed_time(text, io::unix_now_ms());
-            },
-            point_.time_ms)
+        .parsed("--at", "TIME",
+                "restore the data as it was at this time, such as '2026-03-01 14:30' or '10m ago'",
+                backup::parse_time_point, point_)
         .excludes("--revision");
     arguments
         .text("--dir", "DIR", "the new data directory; must be empty or absent", cluster_.directory)

@@ -140,7 +140,7 @@ class Agents(BackupCase):
         self.assertEqual(agent.stop(), 0)
         last_before_gap = self.objects("log")[-1]
         port = self.servers[0].port
-        while ask(port, "GET", "/backup/log?from=20", level=6)[0] != 410:
+        while ask(port, "GET", "/backup/log?from=20", level=7)[0] != 410:
             self.put("filler", "x" * 40_000)
         agent.start()
         agent.says("the backup has a gap")
@@ -398,7 +398,7 @@ class Verification(BackupCase):
         zone = {"TZ": "Europe/Berln"}
         said = self.from_backup("export", "--rev", "9am", code=2, environment=zone).error
         self.assertIn("does not know the time zone", said)
-        (Path(self.url) / "0123456789abcdef/v3").mkdir(parents=True)
+        (Path(self.url) / "0123456789abcdef/v4").mkdir(parents=True)
         self.assertIn("later version", self.from_backup("backup", "list", code=10).error)
 
     def test_sample_of_layout_1_opens(self):

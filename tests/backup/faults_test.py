@@ -135,10 +135,23 @@ class Faults(BackupCase):
         self.path("minio.key").rename(certificates / "private.key")
         minio = Process(
             self,
-            [MINIO, "server", "--quiet", "--address", f"127.0.0.1:{port}", "--certs-dir",
-             certificates, self.path("s3")],
-            {"MINIO_ROOT_USER": "anchor", "MINIO_ROOT_PASSWORD": secret, "MINIO_BROWSER": "off",
-             "MINIO_UPDATE": "off", "HOME": str(self.directory)},
+            [
+                MINIO,
+                "server",
+                "--quiet",
+                "--address",
+                f"127.0.0.1:{port}",
+                "--certs-dir",
+                certificates,
+                self.path("s3"),
+            ],
+            {
+                "MINIO_ROOT_USER": "anchor",
+                "MINIO_ROOT_PASSWORD": secret,
+                "MINIO_BROWSER": "off",
+                "MINIO_UPDATE": "off",
+                "HOME": str(self.directory),
+            },
         )
         self.url = f"s3://bucket/a b+ä?endpoint=https://127.0.0.1:{port}"
         self.environment |= {"AWS_ACCESS_KEY_ID": "anchor", "AWS_SECRET_ACCESS_KEY": secret}
@@ -157,10 +170,10 @@ class Faults(BackupCase):
             eventually(lambda: self.from_backup("backup", "list", code=None).returncode == 0)
 
         self.run_faults(4, minio.kill, come_back, lambda: self.spans()[0]["segments"] > 1100)
-        self.assertTrue(list(self.path("s3").glob("bucket/*/*/v2/snapshots/*/*/part.3")))
+        self.assertTrue(list(self.path("s3").glob("bucket/*/*/v?/snapshots/*/*/part.3")))
 
         agent = self.start_agent("--keep", "1s", "--snapshot-every", "1s")
         agent.says("has expired")
-        eventually(lambda: len(list(self.path("s3").glob("bucket/*/*/v2/log/*"))) < 1000)
+        eventually(lambda: len(list(self.path("s3").glob("bucket/*/*/v?/log/*"))) < 1000)
         self.assertEqual(agent.metric("failures_total"), 0, agent.output())
         self.from_backup("backup", "verify")

@@ -34,6 +34,24 @@ class BesideLaterAgent(BucketCase):
         self.from_backup("backup", "verify")
         self.from_backup("backup", "verify", program=RELEASED)
 
+    def test_new_agent_continues_after_a_raise_that_the_released_one_cannot_follow(self):
+        old = self.start_agent(interval="200ms", program=RELEASED)
+        before = self.put("a", "1")
+        old.catch_up()
+        self.ctl("settings", "feature_level=7")
+        old.says("too old for the cluster's feature level 7")
+        old.stop()
+        self.from_backup("backup", "verify", program=RELEASED)
+        self.put("a", "2")
+        new = self.start_agent(interval="200ms")
+        new.says("stored a snapshot")
+        self.assertEqual(new.stop(), 0)
+        self.assertEqual((len(self.spans()), self.exported("a")), (1, {"a": "2"}))
+        self.assertEqual(self.exported("a", "--rev", before), {"a": "1"})
+        self.from_backup("backup", "verify")
+        refusal = self.from_backup("backup", "verify", program=RELEASED, code=10)
+        self.assertIn("use a newer anchorctl", refusal.error)
+
 
 class BesideFirstAgent(BucketCase):
     """The agent of release 1ac75ca renews its claim even while idle, and expects that of others."""

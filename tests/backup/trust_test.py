@@ -2,9 +2,11 @@
 
 import os
 import shutil
+import struct
+import time
 from pathlib import Path
 
-from harness import BackupCase, ask, eventually
+from harness import PROGRAMS, BackupCase, ask, eventually
 from proxy import Proxy
 
 
@@ -61,6 +63,69 @@ class Choice(BackupCase):
         self.put("a", "1")
         agent.catch_up()
         self.assertEqual(self.exported(), {"a": "1"})
+
+
+class Clocks(BackupCase):
+    """The agent shares a wrong clock with the server that it reads from."""
+
+    OPTIONS = ("--keep", "1h", "--snapshot-every", "100ms")
+
+    def begin(self, *options):
+        self.start_cluster(options=options)
+        self.proxy = Proxy(self, self.servers[0].port)
+        self.path("clock").touch()
+        self.shift(0)
+        preloaded = {
+            "LD_PRELOAD": str(PROGRAMS / "tests/libtest_clock.so"),
+            "TEST_CLOCK_FILE": str(self.path("clock")),
+            "ASAN_OPTIONS": "verify_asan_link_order=0:" + os.environ.get("ASAN_OPTIONS", ""),
+        }
+        self.agent = self.start_agent(*self.OPTIONS, environment=preloaded)
+        self.store_snapshots()
+
+    def shift(self, seconds):
+        """Writes a TestClockState."""
+        self.proxy.clock_offset = seconds
+        with self.path("clock").open("r+b") as state:
+            state.write(
+                struct.pack("4q", 0, 2**63 - 1, 0, seconds and int(time.time()) + seconds)
+            )
+
+    def store_snapshots(self):
+        """The agent applies --keep after each snapshot."""
+
+        def count():
+            return self.agent.runs() and self.agent.output().count("stored a snapshot")
+
+        wanted = count() + 3
+        eventually(lambda: ask(self.servers[0].port, "PUT", "/kv/a") and count() >= wanted)
+        self.assertNotIn("has expired", self.agent.output())
+
+    def test_jump_deletes_nothing_even_after_a_restart(self):
+        # At this level, the log has no times that would protect the backup.
+        self.begin("--feature-level", "4")
+        self.shift(86400)
+        self.agent.says("clock has jumped")
+        self.store_snapshots()
+        self.agent.kill()
+        self.agent.start()
+        self.store_snapshots()
+        self.assertIn("a clock jumped", self.from_backup("export", "--rev", "now").error)
+
+    def test_time_in_the_log_protects_from_a_jump_that_no_agent_has_seen(self):
+        self.begin()
+        self.agent.kill()
+        self.shift(86400)
+        self.agent.start()
+        self.store_snapshots()
+
+    def test_age_grows_steadily_across_jumps(self):
+        self.begin()
+        self.servers[0].tell("kill")
+        eventually(lambda: self.agent.metric("lag_seconds") > 0.3)
+        for seconds in (86400, -86400):
+            self.shift(seconds)
+            eventually(lambda: 0.3 < self.agent.metric("lag_seconds") < 3600)
 
 
 class Age(BackupCase):

@@ -4,9 +4,11 @@
 #include <fstream>
 #include <set>
 
+#include <nlohmann/json.hpp>
 #include "cli/backup/backup_source.h"
 #include "cli/backup/backup_verification.h"
 #include "cli/backup/retention.h"
+#include "cli/object_store/aws_config.h"
 #include "cli/object_store/directory_store.h"
 #include "cli/object_store/s3_settings.h"
 #include "core/base/random.h"
@@ -79,7 +81,7 @@ class BackupObjects : public testing::Test {
     std::ranges::transform(now.snapshots, indexes.begin(), &SnapshotObject::index);
     return indexes;
   }
-  void write_snapshot(std::uint64_t index, const kv::Store& state) {
+  void write_snapshot(std::uint64_t index, const kv::Store& state, std::uint64_t time_ms = 1) {
     const auto members = std::make_shared<const raft::Configuration>(raft::founding_configuration(
         {{raft::ServerId("n1"), raft::Incarnation(), "n1:9001", "n1:8001"}}));
     storage::SnapshotWriter writer(
@@ -87,7 +89,7 @@ class BackupObjects : public testing::Test {
     std::string bytes;
     while (const auto frame = writer.next()) bytes += frame->text();
     write(cluster_folder(kCluster, layout_at(state.settings().feature_level)) +
-              SnapshotObject{index, 1, 1, ".zst"}.name(),
+              SnapshotObject{index, 1, time_ms, ".zst"}.name(),
           bytes);
   }
   // Replaces the log from entry 2 on.
@@ -275,7 +277,7 @@ TEST_F(BackupObjects, BothLayoutsFormOneSpanAndExpire) {
 
 TEST_F(BackupObjects, LogDoesNotContinuePlainSnapshotFromAfterTheRaise) {
   write_snapshot(1, kv::Store());
-  write_snapshot(3, kv::compressing_store().without_compression());
+  write_snapshot(3, kv::compressing_store().lowered_to(5));
   write_log({kv::Command(kv::ChangeSettings{{{"feature_level", 6}}}),
              kv::Command(kv::dictionary_numbered(1)), compressed_put("a")},
             Layout::kSecond);
@@ -286,6 +288,17 @@ TEST_F(BackupObjects, LogDoesNotContinuePlainSnapshotFromAfterTheRaise) {
   const CliResult alone = export_all();
   EXPECT_EQ(alone.code, ExitCode::kLocalFile);
   EXPECT_TRUE(alone.error.contains("an older agent stored it")) << alone.error;
+}
+
+TEST_F(BackupObjects, LogDoesNotContinueSnapshotOfLevel6FromAfterTheRaiseTo7) {
+  kv::Store state = kv::compressing_store();
+  write_snapshot(1, state);
+  const kv::Command raise(kv::ChangeSettings{{{"feature_level", 7}}});
+  state.apply(raise);
+  write_snapshot(2, state.lowered_to(6));
+  write_log({raise, compressed_put("a")}, layout_at(7));
+  EXPECT_EQ(problems(), std::vector<std::string>());
+  EXPECT_EQ(catalog().spans().at(0).snapshots.size(), 1U);
 }
 
 TEST_F(BackupObjects, ValueInTheLogThatDoesNotExpandIsAnError) {
@@ -312,6 +325,112 @@ TEST_F(BackupObjects, ValueInALaterSnapshotThatDoesNotExpandIsAnError) {
   EXPECT_TRUE(inspected.error.contains("does not expand")) << inspected.error;
 }
 
+TEST_F(BackupObjects, RecordedJumpsLetNothingExpireSooner) {
+  for (std::uint64_t hour = 1; hour <= 80; ++hour) add_hour(hour);
+  std::uint64_t now_ms = 80 * kHourMs;
+  expire("24h,7d", now_ms);
+  const std::vector<std::uint64_t> kept = snapshot_indexes();
+  std::uint64_t number = 0;
+  for (const std::uint64_t to_ms : {1000 * kDayMs, now_ms, kHourMs, 50 * kDayMs}) {
+    touch(JumpObject{++number, kept.back(), {std::exchange(now_ms, to_ms), to_ms}}.name());
+    expire("24h,7d", now_ms);
+    EXPECT_EQ(snapshot_indexes(), kept) << number;
+  }
+  touch(SnapshotObject{799, 799, now_ms + kHourMs, ".zst"}.name());
+  expire("24h,7d", now_ms + 2 * kDayMs);
+  EXPECT_EQ(snapshot_indexes(), (std::vector<std::uint64_t>{5, 245, 485, 725, 799}));
+  expire("24h,7d", now_ms + 9 * kDayMs);
+  EXPECT_EQ(catalog().jumps.size(), 4U);
+  touch(SnapshotObject{800, 800, now_ms + kDayMs, ".zst"}.name());
+  expire("24h,7d", now_ms + 9 * kDayMs);
+  EXPECT_TRUE(store().list(catalog().path(kClockFolder), {}).value().empty());
+}
+
+// The agent and the leader share a clock. Each write puts its own Unix time into the key "a".
+class BackupClocks : public BackupObjects {
+ protected:
+  void SetUp() override { add_snapshot(10'000); }
+  void add_snapshot(std::uint64_t second) { write_snapshot(index_, state_, 1000 * second); }
+  void add_segment(const std::vector<std::uint32_t>& seconds) {
+    SegmentObject segment{.first = index_ + 1, .gap_from = index_ == 1 ? 1U : 0U, .suffix = ".zst"};
+    std::string bytes;
+    for (const std::uint32_t second : seconds) {
+      const kv::Command put(kv::Put{"a", Bytes::copy_of(std::to_string(second)), kv::Always{}});
+      state_.apply(put);
+      const raft::Command dated{kv::with_time(kv::encode_command(put, Caller::server()), second)};
+      const std::uint64_t time_ms = std::uint64_t{1000} * second;
+      append_batch(
+          bytes, {time_ms, time_ms},
+          codec::encode_log_record(kCluster, {raft::Index(++index_), raft::Term(1), dated}).text());
+      segment.reached = {state_.revision().value(), time_ms};
+    }
+    segment.last = index_;
+    write(path_of(kCluster, segment), bytes);
+  }
+  void add_segments(const std::vector<std::uint32_t>& seconds) {
+    for (const std::uint32_t second : seconds) add_segment({second});
+  }
+  // Returns the value at that time, and a "?" if the commands warn of a jump.
+  std::string value_at(std::uint32_t second) {
+    const std::string time = "@" + std::to_string(second);
+    const CliResult exported = run_cli({"export", "--from", directory_.path(), "--rev", time});
+    if (exported.out.empty()) return exported.error;
+    const auto value = nlohmann::json::parse(exported.out).at("value").get<std::string>();
+    const bool warns = exported.error.contains("a clock jumped");
+    const CliResult history =
+        run_cli({"history", "a", "--from", directory_.path(), "--rev", ".." + time});
+    EXPECT_TRUE(history.out.ends_with(value + "\n")) << history.out;
+    EXPECT_EQ(history.error.contains("a clock jumped"), warns) << history.error;
+    return warns ? value + "?" : value;
+  }
+
+  kv::Store state_;
+  std::uint64_t index_ = 1;
+};
+
+TEST_F(BackupClocks, WritesFromTheFutureHideNoLaterOnes) {
+  add_segments({10'010, 17'000, 17'001, 17'002, 17'003});
+  EXPECT_EQ(value_at(10'015), "10010");
+  add_segments({10'020, 10'100, 10'200});
+  EXPECT_EQ(value_at(10'015), "10010?");
+  EXPECT_EQ(value_at(10'150), "10100?");
+  EXPECT_EQ(catalog().spans().at(0).end.time_ms, 10'200'000U);
+}
+
+TEST_F(BackupClocks, JumpWithinASegmentIsFound) {
+  add_segment({10'010, 17'000, 10'011, 10'013});
+  EXPECT_EQ(value_at(10'012), "10011?");
+}
+
+TEST_F(BackupClocks, SnapshotWithAnEarlyTimeBringsNoLaterWrites) {
+  add_segments({10'500, 11'000, 10'100});
+  add_snapshot(10'101);
+  add_segments({11'010, 11'020});
+  EXPECT_EQ(value_at(10'600), "10500?");
+}
+
+TEST_F(BackupClocks, RecordedJumpsThatCancelAffectOnlyTheTimesBetween) {
+  add_segments({10'010, 13'000, 30'000});
+  touch(JumpObject{1, 1, {20'000'000, 12'999'000}}.name());
+  EXPECT_EQ(value_at(11'000), "10010?");
+  touch(JumpObject{2, 1, {13'001'000, 20'002'000}}.name());
+  EXPECT_EQ(value_at(11'000), "10010");
+  EXPECT_EQ(value_at(15'000), "13000?");
+  EXPECT_EQ(value_at(25'000), "13000");
+}
+
+TEST_F(BackupClocks, ReaderNamesItsClockIfTheBackupEndsAtAnotherTime) {
+  for (const std::uint32_t end : {10'010U, UINT32_MAX}) {
+    add_segment({end});
+    EXPECT_TRUE(run_cli({"export", "--from", directory_.path(), "--rev", "10m ago"})
+                    .error.contains("one of the two clocks is wrong"));
+  }
+  const CliResult verified =
+      run_cli({"backup", "verify", "--from", directory_.path(), "--max-age", "1h"});
+  EXPECT_EQ(verified.code, ExitCode::kLocalFile);
+  EXPECT_TRUE(verified.error.contains("because a clock is wrong")) << verified.error;
+}
+
 TEST(BackupRetention, RefusesWhatItDoesNotUnderstand) {
   for (const char* text : {"", "7", "0d", "24h,", "24h,30m", "24h;7d", "1s,all", "-1h", "6M"})
     EXPECT_FALSE(parse_retention(text)) << text;
@@ -330,6 +449,15 @@ TEST(S3Url, SelectsEndpointRegionAndStyle) {
   EXPECT_EQ(url("a.b?region=r", {{"AWS_REGION", "s"}}), "https://s3.r.amazonaws.com/a.b ");
   EXPECT_EQ(url("b/x", {{"AWS_ENDPOINT_URL", "http://h:9000/"}}), "http://h:9000/b x/");
   EXPECT_EQ(url("b?endpoint=h&path-style=false"), "https://b.h ");
+  const Environment fips{{"AWS_USE_FIPS_ENDPOINT", "True"}};
+  EXPECT_EQ(url("b", fips), "https://b.s3-fips.us-east-1.amazonaws.com ");
+  EXPECT_EQ(url("b?endpoint=h", fips), "https://h/b ");
+  EXPECT_EQ(service_url("STS", "", "us-east-2", true), "https://sts-fips.us-east-2.amazonaws.com");
+  EXPECT_EQ(service_url("STS", "", "us-gov-west-1", true),
+            "https://sts.us-gov-west-1.amazonaws.com");
+  for (const char* text :
+       {"b?sse", "b?sse=", "b?sse=kms", "b?sse-kms-key-id=k", "b?sse=aws:kms&sse-kms-key-id=a%0Ab"})
+    EXPECT_EQ(url(text), "refused") << text;
   for (const char* text : {"", "k:s@b", "b/../c", "b?secret=s", "b?endpoint=ftp://h",
                            "b?endpoint=https://k:s@h", "b?region=a&region=b", "b?path-style=1"})
     EXPECT_EQ(url(text), "refused") << text;
