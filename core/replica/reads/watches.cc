@@ -15,6 +15,8 @@ constexpr std::size_t kExactPrefixBytes = 128;
 // This many prefixes of one key count as a further lookup. A change then counts as four at most, so
 // that the lookups of a call still cover the puts of a step.
 constexpr std::size_t kPrefixesPerLookup = 40;
+// After this many changes of other keys in a row, a read searches the history by key.
+constexpr std::size_t kMissesBeforeSearch = 16;
 
 // Returns the changes that a watch shows. If there are none, both indexes are the end of the run.
 kv::History::Span shown_part(const WatchedKeys& keys, const kv::History& history,
@@ -366,6 +368,7 @@ void Watches::read_on(Watch& watch, const kv::History& history, std::size_t byte
   if (watch.newest)
     end = std::max(first_of(watch.newest->revision) + watch.newest->at + 1, begin + watch.skipped);
   std::size_t bytes = 0;
+  std::size_t misses = 0;
   const auto show = [&](bool last_of_revision) {
     const kv::Change& change = history[begin + *std::exchange(watch.held, std::nullopt)];
     bytes += change.size_bytes();
@@ -395,8 +398,19 @@ void Watches::read_on(Watch& watch, const kv::History& history, std::size_t byte
     }
     if (!watch.keys.shows(history[at])) {
       at = std::min(shown_part(watch.keys, history, history.rest_of_run(at)).begin, end) - 1;
+      // A read that has enough must not skip the end of its revision.
+      if (enough || ++misses % kMissesBeforeSearch != 0) continue;
+      const auto others = history.skip_outside({at + 1, end}, watch.keys.range(),
+                                               changes_per_read_ - read.examined);
+      read.examined += others.work;
+      at = others.end - 1;
+      if (history[at].revision == watch.next) continue;
+      if (watch.held) show(true);
+      watch.next = history[at].revision;
+      begin = first_of(watch.next);
       continue;
     }
+    misses = 0;
     if (watch.held) show(false);
     watch.held = at - begin;
   }

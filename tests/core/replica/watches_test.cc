@@ -3,9 +3,12 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include "core/base/random.h"
 
 namespace anchor::watches_test {
 namespace {
@@ -460,6 +463,67 @@ TEST(Watches, RestOfLargeRevisionOutlivesCompaction) {
   EXPECT_EQ(next, 2000);
   watches.notice(store);
   EXPECT_EQ(shown(watches.read(id, store, kMuch, true)), Lines{"a@1003."});
+}
+
+// Reads until the watch has nothing more, and adds the work to `examined`.
+Lines read_to_end(Watches& watches, WatchId id, const kv::Store& store, bool whole_revisions,
+                  std::size_t& examined) {
+  Lines lines;
+  for (bool more = true; more;) {
+    const auto read = watches.read(id, store, 500, whole_revisions);
+    for (const std::string& line : shown(read)) lines.push_back(line);
+    EXPECT_TRUE(!whole_revisions || lines.empty() || lines.back().ends_with('.'));
+    examined += std::get<Watches::Events>(read).examined;
+    more = std::get<Watches::Events>(read).more;
+  }
+  return lines;
+}
+
+TEST(Watches, ThatResumeFarBehindExamineFewChangesOfOtherKeys) {
+  constexpr std::size_t kChanges = 20'000;
+  constexpr std::size_t kWatches = 200;
+  const auto folder = [](std::size_t i) { return "/registry/pods/" + std::to_string(i) + "/"; };
+  kv::Store store;
+  for (std::size_t i = 0; i < kChanges; ++i) put(store, folder(i * 7919 % 10'000) + "a");
+  Watches watches;
+  watches.notice(store);
+  std::size_t examined = 0;
+  for (std::size_t i = 0; i < kWatches; ++i) {
+    const WatchId id = watches.open({folder(i), true}, kv::Revision(1));
+    EXPECT_EQ(read_to_end(watches, id, store, i % 2 == 0, examined).size(), 2U);
+  }
+  EXPECT_LT(examined, kWatches * kChanges / 15);
+}
+
+TEST(Watches, ThatSkipOtherKeysMissNoEventOfCompactedHistory) {
+  const auto key = [](std::uint64_t seed) { return std::to_string(mix64(seed) % 1000); };
+  kv::Store store;
+  store.apply(kv::ChangeSettings{{{"history_revisions", 100}, {"history_bytes", 1 << 20}}});
+  for (std::uint64_t round = 1; round <= 400; ++round) {
+    std::set<std::string> keys;
+    for (std::uint64_t i = 0; i <= mix64(round) % 60; ++i) keys.insert(key(100 * round + i));
+    put_all(store, {keys.rbegin(), keys.rend()});
+    if (round % 5 == 0)
+      store.apply(kv::DeleteRange{kv::KeyRange::of_prefix(key(round).substr(0, 2))});
+
+    const WatchedKeys watched{
+        .key = key(~round).substr(0, 2 + round % 2), .prefix = true, .shows_puts = round % 7 != 0};
+    const kv::History& history = store.history();
+    Watches::Events expected;
+    for (std::size_t at = 0; at < history.size(); ++at) {
+      if (!watched.shows(history[at])) continue;
+      if (!expected.events.empty() &&
+          expected.events.back().change.revision == history[at].revision)
+        expected.events.back().last_of_revision = false;
+      expected.events.push_back({history[at], true});
+    }
+    Watches watches(64 + round);
+    watches.notice(store);
+    const WatchId id = watches.open(watched, history.compacted().next());
+    std::size_t examined = 0;
+    ASSERT_EQ(read_to_end(watches, id, store, round % 3 == 0, examined), shown(expected)) << round;
+  }
+  EXPECT_GT(store.history().compacted(), kv::Revision(100));
 }
 
 TEST(Watches, SkipLargeRevisionInOneRead) {
