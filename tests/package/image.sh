@@ -92,6 +92,8 @@ build_image Dockerfile
 step "start, write, stop, start and read"
 start_container
 quietly in_container anchorctl --timeout 60s put greeting hello
+quietly in_container wget -q -Y off -O - http://127.0.0.1:8001/livez
+quietly in_container nslookup --help
 prints 10001:10001 stat --format %u:%g "$root$volume/raft.db"
 stop_container
 start_container
