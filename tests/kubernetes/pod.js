@@ -29,6 +29,10 @@ export class Pod {
     return required(this.daemon);
   }
 
+  get #scheme() {
+    return this.#environment().ANCHOR_TLS_CA ? "HTTPS" : "HTTP";
+  }
+
   /** Creates the network and the file system. */
   async create() {
     const { network, root, cluster } = this;
@@ -123,7 +127,7 @@ export class Pod {
    * @param {{port: string | number, scheme?: string}} target
    * @returns {Promise<number | undefined>}
    */
-  request(options, target = required(this.container.readinessProbe?.httpGet)) {
+  request(options, target = { port: "client", scheme: this.#scheme }) {
     const port = required(this.container.ports?.find(({ name }) => name === target.port));
     return new Promise((resolve, reject) => {
       const all = {
@@ -143,7 +147,9 @@ export class Pod {
 
   /** @param {"startup" | "readiness" | "liveness"} kind */
   async probe(kind) {
-    const target = required(this.container[`${kind}Probe`]?.httpGet);
+    const { exec, httpGet } = required(this.container[`${kind}Probe`]);
+    if (exec) return (await this.exec(required(exec.command)).catch(() => null)) !== null;
+    const target = required(httpGet);
     return (await this.request({ path: target.path }, target)) === 200;
   }
 
