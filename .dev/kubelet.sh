@@ -26,8 +26,12 @@ check_helm_chart() {
   done
   find_kubernetes
   find_conda_program HELM kubernetes-helm helm
-  install_missing dnsmasq-base iproute2 libseccomp2 python3 python3-yaml
+  command -v busybox >/dev/null || install_missing busybox
+  install_missing dnsmasq-base iproute2 libseccomp2 openssl python3 python3-yaml
   PATH=$KUBE_BIN:$PATH /usr/bin/python3 tests/kubelet/chart_test.py
+  build release anchor anchorctl
+  unshare --map-root-user --net true || skip "this machine allows no user namespaces"
+  PROGRAMS=build /usr/bin/python3 -B tests/kubelet/rendered_pods_test.py
   unpack_container_runtime "$runtime"
   as_root env KUBE_BIN="$KUBE_BIN" HELM="$HELM" tests/kubelet/run.sh "$runtime" \
     "$images"/anchor{,-etcd}-"$(.dev/version.sh)-image-$architecture.tar"

@@ -3,11 +3,13 @@
 import json
 import os
 import re
+import shutil
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
 
+import lookup_server
 import yaml
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -15,7 +17,7 @@ DEPLOY = ROOT / "server/deploy"
 S3 = {"target": "s3", "s3": {"url": "s3://bucket/anchor"}}
 MONITORING = dict.fromkeys(("annotations", "serviceMonitor", "rules", "dashboard"), True)
 EVERYTHING = {
-    "tls": {"enabled": True},
+    "tls": {"enabled": True, "secretPerPod": True, "issuerRef": {"name": "ca"}},
     "backup": {"target": "volume"},
     "monitoring": MONITORING | {"tokenSecretName": "token", "labels": {"release": "prometheus"}},
 }
@@ -42,10 +44,11 @@ def package(folder):
     return Path(run(DEPLOY / "helm/package.sh", output, SOURCE_DATE_EPOCH="1700000000").strip())
 
 
-def helm(*words, values):
+def helm(*words, values, source=None, config=os.devnull):
     file = Path(scratch.name, "values.json")
     file.write_text(json.dumps(values))
-    return run(os.environ["HELM"], *words, chart, "--values", file, KUBECONFIG=os.devnull)
+    words = [*words, source or chart, "--values", file]
+    return run(os.environ["HELM"], *words, KUBECONFIG=config, KUBECACHEDIR=scratch.name)
 
 
 def by_name(text):
@@ -53,8 +56,22 @@ def by_name(text):
     return {f"{each['kind']}/{each['metadata']['name']}": each for each in objects}
 
 
-def render(values, release="anchor"):
-    return by_name(helm("template", release, "--namespace=store", values=values))
+def render(values, release="anchor", source=None, upgrade=False, cluster=None):
+    """`cluster` has the objects that `lookup` finds."""
+    words = ["template", release, "--namespace=store", f"--is-upgrade={upgrade}"]
+    if cluster is None:
+        return by_name(helm(*words, values=values, source=source))
+    words += ["--dry-run=server", "--disable-openapi-validation"]
+    with lookup_server.serving(cluster) as config:
+        return by_name(helm(*words, values=values, config=config))
+
+
+def servers(count):
+    return {"StatefulSet/anchor": {"spec": {"replicas": count}}}
+
+
+def claims(*numbers):
+    return {f"PersistentVolumeClaim/data-anchor-{number}": {} for number in numbers}
 
 
 def kustomize(path):
@@ -144,7 +161,9 @@ class Objects(unittest.TestCase):
         self.assertCountEqual(names, set(names))
 
     def test_size_does_not_change_the_servers_pods(self):
-        three, seven = (render({"size": size})["StatefulSet/anchor"]["spec"] for size in (3, 7))
+        three, seven = (
+            render(EVERYTHING | {"size": size})["StatefulSet/anchor"]["spec"] for size in (3, 7)
+        )
         self.assertEqual(three["template"], seven["template"])
 
     def test_monitoring_has_the_projects_rules_and_dashboard(self):
@@ -193,8 +212,91 @@ class Objects(unittest.TestCase):
         self.assertNotIn("PersistentVolumeClaim/anchor-backup", objects)
         self.assertNotIn("key-file", json.dumps(objects))
 
+    def test_hook_has_limits_that_can_be_changed(self):
+        job = render(nested("resize.resources.limits.memory", "1Gi"))["Job/anchor-resize"]
+        self.assertEqual(list(find(job, "limits")), [{"cpu": "200m", "memory": "1Gi"}])
+
+    def test_openshift_can_choose_the_ids(self):
+        ids = dict.fromkeys(("runAsUser", "runAsGroup", "fsGroup"))
+        objects = render(EVERYTHING | {"podSecurityContext": ids})
+        self.assertEqual([each for field in ids for each in find(objects, field)], [])
+        self.assertEqual(list(find(objects, "runAsNonRoot")), [True] * 4)
+
+    def test_ca_can_have_its_own_secret(self):
+        values = EVERYTHING | {"tls": EVERYTHING["tls"] | {"secretName": "trust"}}
+        sources = [each for each in find(render(values), "secret") if "ca.crt" in str(each)]
+        self.assertEqual(
+            [each.get("name") or each["secretName"] for each in sources], ["trust"] * 4
+        )
+
+    def test_prometheus_gets_its_client_certificate(self):
+        objects = render(EVERYTHING | {"monitoring": MONITORING | {"tlsSecretName": "mine"}})
+        config = next(find(objects, "tlsConfig"))
+        self.assertEqual(config["cert"], {"secret": {"name": "mine", "key": "tls.crt"}})
+        self.assertEqual(config["keySecret"], {"name": "mine", "key": "tls.key"})
+
+    def test_probes_port_joins_the_users_metrics_urls(self):
+        values = EVERYTHING | {"extraArgs": ["--listen-metrics-urls=http://0.0.0.0:2381"]}
+        arguments = next(find(render(values)["StatefulSet/anchor"], "args"))
+        self.assertEqual(
+            [each for each in arguments if "metrics" in each],
+            ["--listen-metrics-urls=http://127.0.0.1:8019,http://0.0.0.0:2381"],
+        )
+
+    def test_probes_can_ask_the_client_port(self):
+        objects = render({"tls": {"enabled": True, "probeClientPort": True}})
+        self.assertEqual([each["scheme"] for each in find(objects, "httpGet")], ["HTTPS"] * 3)
+        self.assertNotIn("listen-metrics-urls", json.dumps(objects))
+
+
+class Dependency(unittest.TestCase):
+    def parent(self, *dependencies):
+        folder = Path(tempfile.mkdtemp(dir=scratch.name))
+        (folder / "charts").mkdir()
+        shutil.copy(chart, folder / "charts")
+        fields = {"apiVersion": "v2", "name": "shop", "version": "1.0.0"}
+        fields["dependencies"] = [
+            {"name": "anchor", "version": "*"} | each for each in dependencies
+        ]
+        (folder / "Chart.yaml").write_text(json.dumps(fields))
+        return folder
+
+    def test_follows_its_condition(self):
+        parent = self.parent({"condition": "anchor.enabled"})
+        values = {"global": {"region": "north"}, "anchor": EVERYTHING | {"enabled": True}}
+        self.assertEqual(render(values, "shop", parent), render(EVERYTHING, "shop"))
+        self.assertEqual(render({"anchor": {"enabled": False}}, "shop", parent), {})
+
+    def test_two_aliases_make_separate_clusters(self):
+        parent = self.parent({"alias": "a"}, {"alias": "b"})
+        values = {name: {"fullnameOverride": name, "instanceOverride": name} for name in "ab"}
+        separate = render(values["a"], "a") | render(values["b"], "b")
+        self.assertEqual(render(values, "shop", parent), separate)
+
+
+class Claims(unittest.TestCase):
+    def test_installation_refuses_those_of_a_larger_cluster(self):
+        render({"size": 5}, cluster=claims(*range(5)))
+        for last in (3, 4):
+            with self.assertRaisesRegex(RuntimeError, f"data-anchor-{last} is left from a larger"):
+                render({}, cluster=claims(0, 1, 2, last))
+
+    def test_dependency_that_is_enabled_again_refuses_those_of_a_larger_cluster(self):
+        render({}, upgrade=True, cluster=servers(3) | claims(*range(5)))
+        with self.assertRaisesRegex(RuntimeError, "data-anchor-3 is left from a larger"):
+            render({}, upgrade=True, cluster=claims(*range(5)))
+
+    def test_growth_refuses_those_of_removed_members(self):
+        render({"size": 5}, upgrade=True, cluster=servers(3) | claims(0, 1, 2))
+        with self.assertRaisesRegex(RuntimeError, "data-anchor-4 is left from an earlier pod"):
+            render({"size": 5}, upgrade=True, cluster=servers(3) | claims(0, 1, 2, 4))
+
 
 class Schema(unittest.TestCase):
+    def test_refuses_an_old_kubernetes(self):
+        with self.assertRaisesRegex(RuntimeError, "requires kubeVersion"):
+            helm("template", "anchor", "--kube-version=1.24.0", values={})
+
     def test_refuses_typos_and_nonsense(self):
         for path, value in [
             ("replicas", 5),
@@ -212,6 +314,32 @@ class Schema(unittest.TestCase):
             ("tls.enable", True),
             ("tls.enabled", "yes"),
             ("tls.transition", True),
+            ("tls.secretPerPod", True),  # without TLS, like the next three
+            ("resize.tlsSecretName", "mine"),
+            ("backup.tlsSecretName", "mine"),
+            ("monitoring.tlsSecretName", "mine"),
+            ("tls", {"enabled": True, "issuerRef": {"name": "ca"}}),  # without secretPerPod
+            ("tls.issuerRef.kind", "Issuer"),  # without a name
+            ("tls.secretName", "My Secret"),
+            ("enabled", "yes"),
+            ("fullnameOverride", "x" * 39),
+            ("instanceOverride", "a b"),
+            ("imagePullSecrets", ["registry"]),
+            ("extraArgs", ["--tls-cert=mine.crt"]),
+            ("extraEnv", [{"name": "A", "value": 1}]),
+            ("extraVolumes", [{"name": "data"}]),
+            ("extraVolumeMounts", [{"name": "mine"}]),
+            ("resize.resource", {}),
+            ("service.type", "ExternalName"),
+            ("clusterDomain", "cluster.local."),
+            ("antiAffinity", "hard"),
+            ("topologySpreadConstraints", [{"maxSkew": 1}]),
+            ("nodeAffinity.required", {}),
+            ("tolerations", [{"name": "store"}]),
+            ("podSecurityContext.readOnlyRootFilesystem", True),
+            ("backup.extraArgs", ["--to=/tmp"]),
+            ("backup.volume.accessMode", "ReadOnlyMany"),
+            ("backup.verify.maxAge", "1"),
             ("backup.target", "nfs"),
             ("backup.target", "s3"),  # without a URL
             ("backup.s3.url", "s3://bucket"),  # without that target

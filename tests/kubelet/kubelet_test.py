@@ -188,14 +188,17 @@ class SecuredChart(ChartCase):
         output = kubectl("exec", f"{self.release.name}-0", "--", "sh", "-ec", script)
         files = dict(re.findall(r"==> (\S+) <==\n(.*?)(?===> |\Z)", output, re.DOTALL))
         create_secret(f"{self.release.name}-tls", **files)
+        for pod in (f"{self.release.name}-{number}" for number in range(5)):
+            own = {f"tls.{kind}": files[f"{pod}.{kind}"] for kind in ("crt", "key")}
+            create_secret(f"{pod}-tls", **own, **{"ca.crt": files["ca.crt"]})
 
     def change_to_tls(self):
         self.create_certificates()
         self.release.upgrade("tls.enabled=true", "tls.transition=true")
         self.settle(3, "the servers accept TLS")
         self.writer.start("anchor-2nd-tls")
-        self.release.upgrade("tls.transition=false")
-        self.settle(3, "the servers require TLS")
+        self.release.upgrade("tls.transition=false", "tls.secretPerPod=true")
+        self.settle(3, "the servers require TLS, and each has its own Secret")
 
     def add_user(self, right):
         """Returns the token of a new user who has only this right."""
@@ -224,6 +227,10 @@ class SecuredChart(ChartCase):
         with self.assertRaisesRegex(CommandFailed, "pre-upgrade hooks failed"):
             self.release.upgrade("size=3")
         self.settle(5, "without the operator's token, helm has refused to shrink the cluster")
+        with self.assertRaisesRegex(CommandFailed, "anchor-2nd-resize"):
+            helm("rollback", self.release.release, revision, "--wait")
+        self.assertIn("anchor-2nd-3 would be deleted", kubectl("logs", "job/anchor-2nd-resize"))
+        self.settle(5, "helm has refused a rollback too")
         create_secret("anchor-2nd-operator", token=self.add_user("operate"))
         helm("rollback", self.release.release, revision, "--wait")
         self.settle(3, "a rollback has removed the surplus members")

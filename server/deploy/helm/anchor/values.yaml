@@ -1,12 +1,16 @@
 # The manual's page operate/kubernetes.md explains the procedures.
 #
 # NAME stands for the release's name, with "anchor-" in front unless it begins with "anchor".
+# The value `enabled` is only for a parent chart's `condition`; this chart ignores it.
 
 # Number of servers: 3, 5 or 7. An upgrade to a smaller size first removes the surplus members.
 size: 3
 
 # Replaces NAME. It cannot be changed after the installation.
 fullnameOverride: ""
+# Replaces the release's name in the label app.kubernetes.io/instance, by which pods are selected.
+# Clusters in one release must differ in both values. It cannot be changed either.
+instanceOverride: ""
 
 image:
   repository: anchor
@@ -33,17 +37,35 @@ resources:
 # Further options of the servers, such as --slow-request=1s. `anchor --help` lists them.
 extraArgs: []
 extraEnv: []
+# Further volumes of the servers, as in a pod's specification.
+extraVolumes: []
+extraVolumeMounts: []
 
 tls:
   enabled: false
   # Has ca.crt, and POD.crt and POD.key for each pod. Default: NAME-tls.
+  # With secretPerPod, it needs only ca.crt, and the default is NAME-0-tls.
   secretName: ""
+  # Takes each pod's certificate from tls.crt and tls.key in the Secret POD-tls.
+  secretPerPod: false
+  # With secretPerPod: has cert-manager create these Secrets. For example {name: ca, kind: Issuer}.
+  issuerRef: {}
+  # For an image without wget: probes ask the client port, and wait behind clients' handshakes.
+  probeClientPort: false
   # Also accepts plain connections, while a running cluster changes to TLS.
   transition: false
 
 # With access control: has the file `token`, of a user who may transfer leadership and remove
 # members. Default: NAME-operator.
 operatorSecretName: ""
+
+# The job that removes surplus members before each upgrade and rollback.
+resize:
+  # Has a client certificate: tls.crt and tls.key.
+  tlsSecretName: ""
+  resources:
+    requests: {cpu: 10m, memory: 64Mi}
+    limits: {cpu: 200m, memory: 128Mi}
 
 backup:
   # none, s3 or volume.
@@ -60,6 +82,8 @@ backup:
     accessMode: ReadWriteOnce
   # Has variables, if any are needed: AWS's, and ANCHOR_TOKEN. Default: NAME-backup.
   secretName: ""
+  # Has the agents' client certificate: tls.crt and tls.key.
+  tlsSecretName: ""
   encrypt: true
   # Has the file `key`. Default: NAME-backup-key.
   keySecretName: ""
@@ -67,6 +91,10 @@ backup:
   keep: 24h,7d,4w
   # Further options of `anchorctl backup run`.
   extraArgs: []
+  # Of the agents and the verification, for example for the CA of a private S3 server.
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
   # For credentials from a web identity.
   serviceAccountName: ""
   # Of each agent.
@@ -89,6 +117,8 @@ monitoring:
   cluster: ""
   # With access control: has the file `token`, of a user with the right `monitor`.
   tokenSecretName: ""
+  # Has Prometheus's client certificate: tls.crt and tls.key.
+  tlsSecretName: ""
   # The alerts as a PrometheusRule. They cover all clusters, so enable them in one release only.
   rules: false
   # The dashboard as a ConfigMap with the label grafana_dashboard. It also covers all clusters.
@@ -99,6 +129,7 @@ monitoring:
 service:
   type: ClusterIP
   annotations: {}
+# The DNS domain of the Kubernetes cluster. The job NAME-resize looks up pods in it.
 clusterDomain: cluster.local
 
 # Whether servers run on different nodes: preferred or required.
@@ -113,6 +144,7 @@ tolerations: []
 priorityClassName: ""
 podLabels: {}
 podAnnotations: {}
+# On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 10001

@@ -15,6 +15,9 @@ envFrom:
 env:
   - name: BACKUP_URL
     value: {{ .Values.backup.s3.url | default (print "/var/lib/anchor-backup/" $name) | quote }}
+  {{- with .Values.backup.extraEnv }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
 {{- end }}
 
 {{- define "anchor.backupMounts" -}}
@@ -23,6 +26,9 @@ env:
 {{- end }}
 {{- if eq .Values.backup.target "volume" }}
 - {name: backup, mountPath: /var/lib/anchor-backup}
+{{- end }}
+{{- with .Values.backup.extraVolumeMounts }}
+{{ toYaml . }}
 {{- end }}
 {{- end }}
 
@@ -35,5 +41,8 @@ env:
 - name: backup
   persistentVolumeClaim:
     claimName: {{ .Values.backup.volume.existingClaim | default (print (include "anchor.name" .) "-backup") | quote }}
+{{- end }}
+{{- with .Values.backup.extraVolumes }}
+{{ toYaml . }}
 {{- end }}
 {{- end }}

@@ -22,8 +22,10 @@ room for "-backup-verify" in the 52 characters of a CronJob's name. Otherwise it
 {{ if .Values.tls.enabled }}https{{ else }}http{{ end }}
 {{- end }}
 
+{{/* The Secret that has ca.crt. */}}
 {{- define "anchor.tlsSecret" -}}
-{{ .Values.tls.secretName | default (print (include "anchor.name" .) "-tls") }}
+{{- $suffix := empty .Values.tls.secretPerPod | ternary "-tls" "-0-tls" -}}
+{{ .Values.tls.secretName | default (print (include "anchor.name" .) $suffix) }}
 {{- end }}
 
 {{- define "anchor.backupKeySecret" -}}
@@ -33,7 +35,7 @@ room for "-backup-verify" in the 52 characters of a CronJob's name. Otherwise it
 {{/* The next two take a list of the root context and a component, such as "anchor-backup". */}}
 {{- define "anchor.selector" -}}
 app.kubernetes.io/name: {{ last . }}
-app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
+app.kubernetes.io/instance: {{ (first .).Values.instanceOverride | default (first .).Release.Name | quote }}
 {{- end }}
 
 {{- define "anchor.labels" -}}

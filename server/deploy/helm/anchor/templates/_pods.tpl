@@ -62,17 +62,6 @@ terminationMessagePolicy: FallbackToLogsOnError
     fieldRef: {fieldPath: metadata.namespace}
 - name: ANCHOR_ENDPOINTS
   value: {{ $name }}-0.{{ $peers }}:8001,{{ $name }}-1.{{ $peers }}:8001,{{ $name }}-2.{{ $peers }}:8001
-{{- if .Values.tls.enabled }}
-- {name: ANCHOR_TLS_CA, value: /etc/anchor/tls/ca.crt}
-{{- end }}
-{{- end }}
-
-{{/* Such a pod gets the CA, but not the servers' keys. */}}
-{{- define "anchor.caVolume" -}}
-- name: tls
-  secret:
-    secretName: {{ include "anchor.tlsSecret" . | quote }}
-    items: [{key: ca.crt, path: ca.crt}]
 {{- end }}
 
 {{- define "anchor.operatorVolume" -}}

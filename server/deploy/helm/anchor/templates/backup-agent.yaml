@@ -1,4 +1,5 @@
 {{- if ne .Values.backup.target "none" }}
+{{- $tls := dict "root" . "secret" .Values.backup.tlsSecretName "optional" false }}
 {{- $agents := list . "anchor-backup" -}}
 apiVersion: apps/v1
 kind: Deployment
@@ -46,17 +47,14 @@ spec:
             {{- end }}
           {{- include "anchor.backupEnv" . | nindent 10 }}
             {{- include "anchor.clientEnv" . | nindent 12 }}
+            {{- include "anchor.clientTlsEnv" $tls | nindent 12 }}
           ports:
             - {name: metrics, containerPort: 8009}
           resources: {{- toYaml .Values.backup.resources | nindent 12 }}
           volumeMounts:
             {{- include "anchor.backupMounts" . | trim | nindent 12 }}
-            {{- if .Values.tls.enabled }}
-            - {name: tls, mountPath: /etc/anchor/tls, readOnly: true}
-            {{- end }}
+            {{- include "anchor.clientTlsMounts" $tls | nindent 12 }}
       volumes:
         {{- include "anchor.backupVolumes" . | trim | nindent 8 }}
-        {{- if .Values.tls.enabled }}
-        {{- include "anchor.caVolume" . | nindent 8 }}
-        {{- end }}
+        {{- include "anchor.clientTlsVolumes" $tls | nindent 8 }}
 {{- end }}

@@ -40,6 +40,11 @@ spec:
         serverName: {{ $name }}-peers.{{ .Release.Namespace }}.svc
         ca:
           secret: {name: {{ include "anchor.tlsSecret" . | quote }}, key: ca.crt}
+        {{- with .Values.monitoring.tlsSecretName }}
+        cert:
+          secret: {name: {{ quote . }}, key: tls.crt}
+        keySecret: {name: {{ quote . }}, key: tls.key}
+        {{- end }}
       {{- end }}
       {{- with .Values.monitoring.tokenSecretName }}
       authorization:

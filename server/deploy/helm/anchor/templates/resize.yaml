@@ -2,13 +2,23 @@
 
 {{- $name := include "anchor.name" . }}
 {{- $size := int .Values.size }}
-{{- $replicas := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "replicas" $size | int }}
+{{- $servers := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $replicas := $servers | dig "spec" "replicas" $size | int }}
 
-{{- $surplus := printf "data-%s-%d" $name $size }}
-{{- if and .Release.IsInstall (lookup "v1" "PersistentVolumeClaim" .Release.Namespace $surplus) }}
-  {{- fail (print
-    "the claim " $surplus " is left from a larger cluster, whose members would still count towards "
-    "the quorum. Install with the former size. If that member was removed, delete the claim") }}
+{{- /* With --reuse-values, the values of chart 0.4.0 lack `resize`. */}}
+{{- $resize := .Values.resize | default (fromYaml "resources: {requests: {cpu: 10m, memory: 64Mi}}") }}
+{{- /* The job runs before the upgrade, which may be the one that creates its Secrets. */}}
+{{- $tls := dict "root" . "secret" $resize.tlsSecretName "optional" true }}
+
+{{- /* An upgrade installs the servers too, if it enables this chart as a dependency. */}}
+{{- $installs := or .Release.IsInstall (not $servers) }}
+{{- range untilStep $size 8 1 }}
+  {{- $claim := printf "data-%s-%d" $name . }}
+  {{- if and $installs (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace $claim) }}
+    {{- fail (print
+      "the claim " $claim " is left from a larger cluster, whose members would still count towards "
+      "the quorum. Install with the former size. If that member was removed, delete the claim") }}
+  {{- end }}
 {{- end }}
 
 {{- range untilStep $replicas $size 1 }}
@@ -52,9 +62,30 @@ spec:
               {{- else }}
               # A cluster that does not answer may need this very upgrade. But a rollback runs this
               # script as it was rendered then, and must not delete the pods of members.
+              refuse() {
+                echo "cannot list the members, and $1. If no member from {{ $name }}-{{ $size }} on is left," \
+                  "or the size does not shrink, you can give helm --no-hooks" >&2
+                exit 1
+              }
+              # Only NXDOMAIN proves absence. BusyBox needs the whole name.
+              exists() {
+                answer=$(nslookup "$1.{{ .Values.clusterDomain }}." 2>&1)
+                case $answer in
+                  *Name:*) return 0 ;;
+                  *NXDOMAIN*) return 1 ;;
+                  *) refuse "cannot look up $1: $answer" ;;
+                esac
+              }
               members=$(anchorctl member list --timeout 15s) || {
-                ! nslookup {{ $name }}-{{ $size }}.{{ include "anchor.peers" . }} | grep '^Name:'
-                exit
+                peers={{ include "anchor.peers" . }}
+                exists "{{ $name }}-0.$peers" || exists kubernetes.default.svc ||
+                  refuse "DNS does not know the domain {{ .Values.clusterDomain }}; set clusterDomain"
+                for number in 3 4 5 6 7; do
+                  if [ "$number" -ge {{ $size }} ] && exists "{{ $name }}-$number.$peers"; then
+                    refuse "the pod {{ $name }}-$number would be deleted"
+                  fi
+                done
+                exit 0
               }
               {{- end }}
               echo "$members" | while read -r id _; do
@@ -62,16 +93,13 @@ spec:
                 case $number in '' | *[!0-9]* | "$id") continue ;; esac
                 [ "$number" -lt {{ $size }} ] || anchorctl member remove "$id" --yes --timeout 60s || exit
               done
-          env: {{- include "anchor.clientEnv" . | nindent 12 }}
-          resources:
-            requests: {cpu: 10m, memory: 64Mi}
+          env:
+            {{- include "anchor.clientEnv" . | nindent 12 }}
+            {{- include "anchor.clientTlsEnv" $tls | nindent 12 }}
+          resources: {{- toYaml $resize.resources | nindent 12 }}
           volumeMounts:
             - {name: operator, mountPath: /etc/anchor/operator, readOnly: true}
-            {{- if .Values.tls.enabled }}
-            - {name: tls, mountPath: /etc/anchor/tls, readOnly: true}
-            {{- end }}
+            {{- include "anchor.clientTlsMounts" $tls | nindent 12 }}
       volumes:
         {{- include "anchor.operatorVolume" . | nindent 8 }}
-        {{- if .Values.tls.enabled }}
-        {{- include "anchor.caVolume" . | nindent 8 }}
-        {{- end }}
+        {{- include "anchor.clientTlsVolumes" $tls | nindent 8 }}

@@ -66,9 +66,7 @@ spec:
             {{- if .Values.tls.transition }}
             - --tls-transition=yes
             {{- end }}
-            {{- range .Values.extraArgs }}
-            - {{ quote . }}
-            {{- end }}
+            {{- include "anchor.furtherArgs" . | trim | nindent 12 }}
           env:
             - name: POD_NAME
               valueFrom:
@@ -93,17 +91,17 @@ spec:
             - {name: peer, containerPort: 9001}
             - {name: client, containerPort: 8001}
           startupProbe:
-            httpGet: {path: /livez, port: client, scheme: {{ upper $scheme }}}
+            {{- include "anchor.probe" (list . "/livez") | nindent 12 }}
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 300
           readinessProbe:
-            httpGet: {path: /readyz, port: client, scheme: {{ upper $scheme }}}
+            {{- include "anchor.probe" (list . "/readyz") | nindent 12 }}
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 3
           livenessProbe:
-            httpGet: {path: /livez, port: client, scheme: {{ upper $scheme }}}
+            {{- include "anchor.probe" (list . "/livez") | nindent 12 }}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
@@ -126,11 +124,16 @@ spec:
             {{- if .Values.tls.enabled }}
             - {name: tls, mountPath: /etc/anchor/tls, readOnly: true}
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         {{- include "anchor.operatorVolume" . | nindent 8 }}
         {{- if .Values.tls.enabled }}
-        - name: tls
-          secret: {secretName: {{ include "anchor.tlsSecret" . | quote }}, defaultMode: 288} # 0440
+        {{- include "anchor.serverTlsVolume" . | nindent 8 }}
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
   volumeClaimTemplates:
     - apiVersion: v1
