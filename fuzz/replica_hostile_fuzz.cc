@@ -228,7 +228,8 @@ class HostilePeers {
         return raft::Pong{
             decisions_.coin() ? replica_.state().measurements.pinged() : Instant(any_duration()),
             {static_cast<std::uint32_t>(any_number(1)), any_duration(), any_duration(),
-             any_duration(), decisions_.coin()}};
+             any_duration(), decisions_.coin()},
+            any_duration()};
     }
   }
 

@@ -148,6 +148,7 @@ struct Message {
       priority @91 :UInt32;
       rests @92 :Bool;
       unreached @93 :UInt32;
+      unixTimeUs @94 :UInt64;
     }
   }
 }

@@ -260,6 +260,7 @@ std::vector<monitor::Warning> Server::warnings() const {
                    std::string(raft::kMajorityDamagedAdvice)});
   }
   if (auto vanished = node_->files().warning()) all.push_back(*std::move(vanished));
+  if (auto clock = node_->clock().warning()) all.push_back(*std::move(clock));
   if (quota_.warning()) all.push_back(*quota_.warning());
   if (auto doubt = admission_.doubt_about_cluster()) all.push_back({*std::move(doubt)});
   if (!addresses_->refusal().empty()) {

@@ -146,6 +146,7 @@ struct Writer {
     to.setDistanceUs(to_us(pong.fitness.distance));
     to.setRests(pong.fitness.rests);
     to.setUnreached(pong.fitness.unreached);
+    to.setUnixTimeUs(to_us(pong.unix_time));
   }
   void operator()(const raft::ReadIndexRequest& request) {
     auto to = builder.initReadIndexRequest();
@@ -373,7 +374,8 @@ raft::Pong read_pong(Body::Pong::Reader from) {
                       .sync_time = duration_of(from.getSyncUs()),
                       .distance = duration_of(from.getDistanceUs()),
                       .rests = from.getRests(),
-                      .unreached = from.getUnreached()}};
+                      .unreached = from.getUnreached()},
+          .unix_time = duration_of(from.getUnixTimeUs())};
 }
 
 Result<raft::MessageBody> read_body(Body::Reader body, const Bytes& buffer) {

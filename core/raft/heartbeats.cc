@@ -15,6 +15,17 @@ void send_without_term(State& state, const Peer& to, MessageBody body) {
       {.from = state.self, .from_boot = state.boot, .to = to, .term = {}, .body = std::move(body)});
 }
 
+// Only a voter's regular pings count when they are not answered. Others just ask for the time.
+void ping_voters(State& state, bool is_regular) {
+  if (state.removed || state.trust.replaced()) return;
+  const Configuration& configuration = state.configuration();
+  for (const Member& member : configuration.members) {
+    if (member.id == state.self.id || !configuration.is_voter(member.id)) continue;
+    if (is_regular && state.is_voter()) state.measurements.note_ping(member.id);
+    send_without_term(state, member.peer(), Ping{state.now});
+  }
+}
+
 }  // namespace
 
 // --- Heartbeats ---------------------------------------------------------------------------------
@@ -57,28 +68,33 @@ Duration timeout_to_tell(const State& state, const Progress& progress) {
 bool ping_if_due(State& state) {
   const Duration interval = state.options.ping_interval;
   const auto due = state.measurements.ping_due();
-  if (interval == Duration() || (due && state.now < *due)) return false;
+  state.wall_clocks.follow(state.self.id, state.log.configuration());
+  if (interval == Duration()) return false;
+  const bool needs_time = state.wall_clocks.take_question_due(state.now);
+  if (due && state.now < *due) {
+    if (needs_time) ping_voters(state, false);
+    return false;
+  }
   // With a fixed pause, the pings of a process that runs periodically could always be on time.
   Random jitter(static_cast<std::uint64_t>(state.now.time_since_epoch().count()));
   state.measurements.note_pings(state.now, jitter.between(interval * 3 / 4, interval * 5 / 4));
-  const Configuration& configuration = state.configuration();
-  state.measurements.keep_only(configuration);
-  if (!state.is_voter() || state.removed || state.trust.replaced()) return true;
-  for (const Member& member : configuration.members) {
-    if (member.id == state.self.id || !configuration.is_voter(member.id)) continue;
-    state.measurements.note_ping(member.id);
-    send_without_term(state, member.peer(), Ping{state.now});
-  }
+  state.measurements.keep_only(state.configuration());
+  ping_voters(state, true);
   return true;
 }
 
 void handle_ping(State& state, const Message& message, const Ping& ping) {
-  if (state.configuration().has(message.from))
-    send_without_term(state, message.from, Pong{ping.sent, own_fitness(state)});
+  if (!state.configuration().has(message.from)) return;
+  const auto offset = state.wall_clocks.own();
+  const Duration unix_time = offset ? *offset + state.now.time_since_epoch() : Duration();
+  send_without_term(state, message.from,
+                    Pong{ping.sent, own_fitness(state), std::max(unix_time, Duration())});
 }
 
 void handle_pong(State& state, const Role& role, const Message& message, const Pong& pong) {
   if (!state.configuration().has(message.from)) return;
+  state.wall_clocks.add(message.from.id, pong.unix_time, pong.echo, state.now);
+  if (!state.is_voter()) return;
   // Of the answers that a pause has held up, only the first counts. A leader measures with rounds.
   const Measurements::Link* link = state.measurements.link(message.from.id);
   const bool follows_another = link != nullptr && link->fitness &&

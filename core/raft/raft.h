@@ -118,6 +118,11 @@ class Raft {
   void set_short_of_disk(bool now) { state_.shortage.set_disk(now); }
   void set_short_of_memory(bool now) { state_.shortage.set_memory(now); }
   void set_applies_late(bool now) { state_.shortage.set_time(now); }
+  // `offset` is the Unix time of this server's wall clock, minus the Instant.
+  void set_wall_clock(Duration offset) {
+    state_.wall_clocks.set_own(offset);
+    state_.wall_clocks.follow(state_.self.id, state_.log.configuration());
+  }
   void set_no_majority(bool none) { state_.trust.set_no_majority(none); }
   void set_extra_log_bytes(std::uint64_t bytes) { state_.snapshots.set_extra_log_bytes(bytes); }
   void keep_one_snapshot(bool one) { state_.snapshots.keep_one(one); }

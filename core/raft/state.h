@@ -27,6 +27,7 @@
 #include "core/raft/upkeep/shortage.h"
 #include "core/raft/upkeep/trust.h"
 #include "core/raft/upkeep/vote_answers.h"
+#include "core/raft/upkeep/wall_clocks.h"
 
 namespace anchor::raft {
 
@@ -88,6 +89,7 @@ struct State {
 
   // For slow links, disks and processes (waits.h, placement.h).
   Measurements measurements;
+  WallClocks wall_clocks;
   // The election timeout in force. Invariant: not below the configured one.
   Duration timeout = options.election_timeout;
   // The number of terms that this server has entered since it last knew a leader.

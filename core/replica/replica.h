@@ -91,7 +91,9 @@ class Replica {
   void take(const DiskRoom& input) { state_.raft.set_short_of_disk(input.short_of_disk); }
   void take(MemoryRoom input);
   void take(const SmallestMemory& input) { state_.smallest_memory = input; }
-  void take(const WallClock& input) { state_.dates.set_clock(input.since_epoch, state_.now); }
+  void take(const WallClock& input) {
+    state_.raft.set_wall_clock(input.since_epoch - state_.now.time_since_epoch());
+  }
   void take(const EntriesRead& input) { state_.raft.entries_read(input.read, input.entries); }
   void take(const Stopping& /*input*/) { state_.raft.store_commit_index(); }
   void take(const SnapshotAsked& /*input*/) { snapshots_.request(); }

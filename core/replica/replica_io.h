@@ -131,8 +131,8 @@ struct SmallestMemory {
   std::uint64_t holds_bytes = UINT64_MAX;
 };
 
-// The Unix time of this step. Send it at the start, and when the system's clock was set. It only
-// dates the log for backups (LogDates), and no decision depends on it.
+// The Unix time of this step. Send it at the start, and when the system's clock was set. See
+// raft::WallClocks.
 struct WallClock {
   Duration since_epoch{};
 };

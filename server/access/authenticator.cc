@@ -105,17 +105,17 @@ Authenticator::Verdict Authenticator::by_token(std::string_view token, Attempt& 
   auto caller = node_->access().find_token(io::sha256(token));
   if (const auto login = LoginToken::parse(token); login && !caller) {
     const HeldLogin held{login->number, io::sha256(login->secret)};
-    caller = node_->store().logins().find(held.number, held.hash, unix_seconds());
+    const std::uint64_t now = node_->clock().cluster_time().now_s;
+    caller = node_->store().logins().find(held.number, held.hash, now);
     if (caller && login_times_.renews_idle()) held_logins_[attempt.connection] = held;
-    if (caller) renew_if_due(held, *caller);
+    if (caller) renew_if_due(held, *caller, now);
   }
   if (!caller) return reject("the token is unknown or was revoked", attempt);
   return accept(*caller, "token", attempt);
 }
 
-void Authenticator::renew_if_due(const HeldLogin& login, const Caller& caller) {
+void Authenticator::renew_if_due(const HeldLogin& login, const Caller& caller, std::uint64_t now) {
   const kv::Store& store = node_->store();
-  const std::uint64_t now = unix_seconds();
   const std::uint64_t end = login_times_.end(now);
   if (!login_times_.is_due(store.logins().expires_s(login.number), now) ||
       node_->access().user_of(caller) == nullptr ||
@@ -130,9 +130,11 @@ void Authenticator::renew_if_due(const HeldLogin& login, const Caller& caller) {
 void Authenticator::renew_held_logins() {
   std::erase_if(held_logins_,
                 [this](const auto& each) { return http_.peer_of(each.first) == nullptr; });
+  if (held_logins_.empty()) return;
+  const std::uint64_t now = node_->clock().cluster_time().now_s;
   for (const auto& [connection, login] : held_logins_) {
-    const auto caller = node_->store().logins().find(login.number, login.hash, unix_seconds());
-    if (caller) renew_if_due(login, *caller);
+    const auto caller = node_->store().logins().find(login.number, login.hash, now);
+    if (caller) renew_if_due(login, *caller, now);
   }
 }
 

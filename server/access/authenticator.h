@@ -96,7 +96,7 @@ class Authenticator {
   Verdict verify(const Guess& guess, const std::string& password, const Caller& caller,
                  const kv::Credential& stored, Attempt attempt);
   Verdict by_token(std::string_view token, Attempt& attempt);
-  void renew_if_due(const HeldLogin& login, const Caller& caller);
+  void renew_if_due(const HeldLogin& login, const Caller& caller, std::uint64_t now);
   // A client that only keeps its streams open uses its login too.
   void renew_held_logins();
   Verdict accept(const Caller& caller, std::string_view kind, Attempt& attempt);

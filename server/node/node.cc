@@ -29,6 +29,7 @@ Node::Node(uv_loop_t* loop, const Options& options, io::DataDirectory& directory
       leader_known_at_(boottime_now()),
       compression_(loop, replica_.store(), [this](Input input) { take(std::move(input)); }),
       memory_(replica_, memory),
+      clock_(raft(), log),
       files_(loop, directory, *store_, replica_, log,
              {.input = [this](Input input) { take(std::move(input)); },
               .disk_failed = handlers.disk_failed,
@@ -141,7 +142,7 @@ void Node::step(Instant now) {
   due_ = false;
   requests_.begin_step();
   follow_memory();
-  follow_wall_clock(now);
+  if (const auto wall = clock_.input_for(now)) inputs_.emplace(inputs_.begin(), *wall);
   stepping_.swap(inputs_);
   const bool had_leader = raft().leader().has_value();
   Output output = replica_.step(now, stepping_);
@@ -169,17 +170,6 @@ void Node::follow_memory() {
   if (room == MemoryRoom::kShort || before == MemoryRoom::kShort) {
     log_.report(room, memory_.watch().resident_bytes(), memory_.watch().budget().limit_bytes());
   }
-}
-
-void Node::follow_wall_clock(Instant now) {
-  // The two clocks are read one after the other, so their distance varies a little.
-  constexpr Duration kJitter = 5ms;
-  const auto wall =
-      std::chrono::duration_cast<Duration>(std::chrono::system_clock::now().time_since_epoch());
-  const Duration offset = wall - (now - Instant());
-  if (std::chrono::abs(offset - wall_offset_) < kJitter) return;
-  wall_offset_ = offset;
-  inputs_.emplace(inputs_.begin(), WallClock{wall});
 }
 
 void Node::carry_out(Output output, Instant now) {
@@ -256,6 +246,7 @@ void Node::arm_timer(Instant now) {
 void Node::tick() {
   // The removal of this server was logged when it happened.
   if (!removed()) log_.report_no_leader(no_leader(), raft());
+  clock_.tick();
   snapshots_.retry_postponed();
   if (!files_.are_missing()) shrinker_.tick(boottime_now());
 }

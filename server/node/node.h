@@ -20,6 +20,7 @@
 #include "io/storage/log_reader.h"
 #include "io/storage/log_store.h"
 #include "server/node/log_shrinker.h"
+#include "server/node/node_clock.h"
 #include "server/node/node_compression.h"
 #include "server/node/node_files.h"
 #include "server/node/node_help.h"
@@ -127,6 +128,7 @@ class Node {
   const NodePeers& peers() const { return peers_; }
   NodeSnapshots& snapshots() { return snapshots_; }
   const NodeSnapshots& snapshots() const { return snapshots_; }
+  const NodeClock& clock() const { return clock_; }
   const NodeFiles& files() const { return files_; }
   const NodeScrub& scrub() const { return scrub_; }
   NodeHelp& help() { return help_; }
@@ -141,7 +143,6 @@ class Node {
  private:
   void step(Instant now);
   void follow_memory();
-  void follow_wall_clock(Instant now);
   void carry_out(Output output, Instant now);
   void arm_timer(Instant now);
   void tick();
@@ -160,13 +161,13 @@ class Node {
   std::unique_ptr<io::LogStore> store_;
   Replica replica_;
   Instant leader_known_at_;  // when a leader was last known; at first, the start of this server
-  Duration wall_offset_{};   // of the Unix time from Instant, as the replica knows it
 
   StepMeters meters_{replica_};
   NodeCompression compression_;
   NodeRequests requests_{inputs_, compression_, options_.request_timeout, options_.slow_request,
                          [this] { return raft::wait_for_change(raft().state()); }};
   NodeMemory memory_;
+  NodeClock clock_;
   NodeFiles files_;
   io::DiskWriter disk_;
   io::LogReader log_reader_;

@@ -21,6 +21,11 @@ std::string as_one_line(std::string text) {
   return text;
 }
 
+// A case that a wrong clock has dated years ahead must not count as recent for all those years.
+bool is_within_days(std::uint64_t at, std::uint64_t now, std::uint64_t days) {
+  return std::max(at, now) - std::min(at, now) < days * kSecondsOfDay;
+}
+
 }  // namespace
 
 RepairHistory::RepairHistory(const std::string& directory) : path_(directory + "/repairs") {
@@ -58,7 +63,7 @@ bool RepairHistory::has(const std::string& text) const {
 }
 
 std::size_t RepairHistory::recent_count(std::uint64_t now) const {
-  const auto is_recent = [&](const Case& each) { return each.at + 30 * kSecondsOfDay > now; };
+  const auto is_recent = [&](const Case& each) { return is_within_days(each.at, now, 30); };
   return static_cast<std::size_t>(std::ranges::count_if(cases_, is_recent));
 }
 
@@ -68,12 +73,12 @@ std::optional<monitor::Warning> RepairHistory::warning(std::uint64_t now) const 
         "its disk had damaged data " + std::to_string(count) + " times in 30 days",
         "replace this disk; " + path_ + " lists the cases, and must not move to the new one"};
   }
-  if (unconfirmed_ && unconfirmed_->at + kSecondsOfDay > now) {
+  if (unconfirmed_ && is_within_days(unconfirmed_->at, now, 1)) {
     return monitor::Warning{unconfirmed_->text,
                             "that is usual after a power failure; otherwise check the kernel's log",
                             true};
   }
-  if (cases_.empty() || cases_.back().at + kSecondsOfDay <= now) return std::nullopt;
+  if (cases_.empty() || !is_within_days(cases_.back().at, now, 1)) return std::nullopt;
   return monitor::Warning{"found damaged data on its disk: " + cases_.back().text,
                           "the server repairs that by itself; check the kernel's log", true};
 }

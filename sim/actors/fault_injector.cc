@@ -49,6 +49,13 @@ void FaultInjector::start() {
          [this] { driver_.perform(Clone{any_node(), up_to(faults_.clones.longest)}); });
   repeat(faults_.clock_jumps,
          [this] { driver_.perform(JumpClock{any_node(), up_to(faults_.clock_jumps.longest)}); });
+  repeat(faults_.wrong_wall_clocks, [this] {
+    // Usually the same server, so that a majority stays correct.
+    SetWallClock set{draw(8) == 0 ? any_node() : Server{}};
+    if (draw(4) != 0)
+      (draw(2) == 0 ? set.ahead : set.behind) = up_to(faults_.wrong_wall_clocks.longest);
+    driver_.perform(set);
+  });
   vary_options();
 }
 

@@ -142,6 +142,8 @@ void add_node_faults(Mix& mix, Choices& choices) {
   mix.background.slice_most = std::array{0us, 300us, 10'000us}[choices.below(3, Stream::kSlices)];
   if (coin(choices)) mix.background.drift_ppm = one_of({1'000, 10'000, 50'000, 200'000}, choices);
   mix.background.drift_at_bound = coin(choices);
+  if (choices.below(3, Stream::kWallClocks) == 0)
+    faults.wrong_wall_clocks = {.every = 3s, .longest = 3600s};
   // Rarely, since nothing that depends on clocks is promised then.
   if (coin(choices) && coin(choices)) {
     faults.clock_jumps = {.every = 2000ms, .longest = one_of({50ms, 2000ms}, choices)};
@@ -291,7 +293,7 @@ Mix draw_brief(Choices& choices) {
   mix.brief = true;
   mix.nodes = one_of({2, 3, 3, 3, 3, 4, 5}, choices);
   mix.spares = one_of({1, 2}, choices);
-  mix.first_level = one_of<std::uint64_t>({4, 5, kv::kFeatureLevel, kv::kFeatureLevel}, choices);
+  mix.first_level = one_of<std::uint64_t>({4, 5, 6, kv::kFeatureLevel}, choices);
   mix.etcd_level_from.reset();
   mix.old_versions_until = mix.access_changes_every = {};
   mix.clients = 2;

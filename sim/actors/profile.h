@@ -38,6 +38,7 @@ struct Faults {
   Episodes slow_disks;
   Episodes disk_shortages;  // of disk space or of memory; on one server, or on all
   Episodes clock_jumps;
+  Episodes wrong_wall_clocks;
   Episodes damages;
   Episodes rots;          // of one server's disk, or of a record on each
   Episodes torn_commits;  // on one server, or on some when all crash together

@@ -117,12 +117,32 @@ void check_leases(const std::vector<Node>& nodes, const Node& stepped, const Out
   });
 }
 
+void check_cluster_time(const std::vector<Node>& nodes, const Node& stepped, const Setup& setup,
+                        Instant now) {
+  const auto was_set = [](const Node& node) { return node.wall_clock_error.has_value(); };
+  const raft::WallClocks& clocks = stepped.replica->raft().state().wall_clocks;
+  const auto& reading = clocks.reading();
+  if (std::ranges::none_of(nodes, was_set) || !reading || !reading->reached) return;
+  const auto is_correct = [&](const raft::ServerId& id) {
+    const auto node = std::ranges::find(nodes, id, &Node::id);
+    return node != nodes.end() && !was_set(*node);
+  };
+  if (!raft::is_quorum(*clocks.configuration(), is_correct)) return;
+  // Correct clocks differ by up to 11 s, and drift with the timers.
+  const Duration allowed = 20s + now.time_since_epoch() / 1'000'000 * setup.background.drift_ppm;
+  const Duration truth = unix_time_at(now) - stepped.clock.at(now).time_since_epoch();
+  const bool is_right = std::chrono::abs(reading->offset - truth) <= allowed;
+  check(*reading->reached - truth <= allowed && (is_right || !reading->agreed), "cluster-time",
+        [&] { return stepped.id.name() + " takes a wrong clock for the majority's"; });
+}
+
 }  // namespace
 
 void check_clocks(const std::vector<Node>& nodes, const Node& stepped, const Output& output,
                   const ClusterChecker& cluster, const Setup& setup, Instant now) {
   if (leases_promised(setup))
     check_leases(nodes, stepped, output, cluster, clocks_sound(setup), now);
+  if (!setup.clock_jumps) check_cluster_time(nodes, stepped, setup, now);
   const auto age = stepped.replica->data_age();
   if (!age) return;
   check_age(cluster, stepped.replica->applied_index(), *age, setup.background.drift_ppm, now,

@@ -17,7 +17,8 @@ namespace anchor::sim {
 // - When a leader is elected, no other node holds a lease by its own clock. Otherwise that node
 //   would answer reads that miss the new leader's writes.
 // - A leader that holds a lease knows all committed entries.
-// In every setup, a node's data is no older than the node reports.
+// In every setup, a node's data is no older than the node reports. While a quorum's wall clocks
+// are correct, no node takes a wrong one for theirs.
 void check_clocks(const std::vector<Node>& nodes, const Node& stepped, const Output& output,
                   const ClusterChecker& cluster, const Setup& setup, Instant now);
 

@@ -106,6 +106,7 @@ constexpr auto kPromises = std::to_array<Promise>({
     {"session-answers-once", "Every retry of a session's write gets the first answer.", "6.3"},
     {"lease-ends-too-early lease-told-gone-too-early",
      "A client's lease lasts for its TTL, and for the time that the client was told.", ""},
+    {"cluster-time", "A minority's wrong wall clocks end no login, and misdate no write.", ""},
     {"step-is-bounded backlog-is-bounded",
      "No client makes a step long, or lets the log run far ahead of the state.", ""},
     {"renewal-in-time-counts", "A leader lets no lease expire while its keep-alive is waiting.",

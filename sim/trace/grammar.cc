@@ -55,6 +55,12 @@ void describe_step(Syntax& syntax, JumpClock& jump) {
   syntax.operand(jump.forward);
 }
 
+void describe_step(Syntax& syntax, SetWallClock& set) {
+  syntax.operand(set.server);
+  syntax.option("ahead", set.ahead);
+  syntax.option("behind", set.behind);
+}
+
 void describe_step(Syntax& syntax, SlowDisk& slow) {
   syntax.operand(slow.server);
   syntax.operand(slow.most);
@@ -263,11 +269,11 @@ std::string_view verb_of_step(const TraceStep& step) {
   constexpr auto kSteps =
       std::to_array<std::string_view>({"", "wait", "end", "elect", "recover", "expect"});
   constexpr auto kActions = std::to_array<std::string_view>(
-      {"crash",      "restart",   "configure", "pause",   "resume", "jump-clock",
-       "move",       "slow-disk", "room",      "wipe",    "damage", "copy-disk",
-       "start-copy", "clone",     "cut",       "heal",    "reset",  "connect",
-       "",           "calm",      "",          "abandon", "watch",  "rot",
-       "etcd",       "vanish",    "link",      "syncs",   "starve", "purge"});
+      {"crash",     "restart", "configure", "pause",   "resume",    "jump-clock", "move",
+       "slow-disk", "room",    "wipe",      "damage",  "copy-disk", "start-copy", "clone",
+       "cut",       "heal",    "reset",     "connect", "",          "calm",       "",
+       "abandon",   "watch",   "rot",       "etcd",    "vanish",    "link",       "syncs",
+       "starve",    "purge",   "wall-clock"});
   constexpr auto kEffects = std::to_array<std::string_view>({"drop", "delay", "repeat"});
   static_assert(kActions.size() == std::variant_size_v<Action>);
   const auto* action = std::get_if<Action>(&step.what);
@@ -312,7 +318,8 @@ struct Prototypes {
                                                     SetLink(),
                                                     SetSyncs(),
                                                     Starve(),
-                                                    Purge()}) {
+                                                    Purge(),
+                                                    SetWallClock()}) {
       steps.push_back({action});
     }
     for (const RequestBody& body : request_prototypes()) steps.push_back({Request{.body = body}});

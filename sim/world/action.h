@@ -104,6 +104,13 @@ struct JumpClock {
   Duration forward{};
 };
 
+// Sets the time of day on the server's machine, relative to the true one. Its timers do not change.
+struct SetWallClock {
+  Server server{};
+  Duration ahead{};
+  Duration behind{};
+};
+
 // Restarts the server at a new address, which no other server knows.
 struct Move {
   Server server{};
@@ -289,10 +296,10 @@ struct EtcdCall {
 };
 
 // Everything that can be done to a world. Actors decide on actions, and traces list them.
-using Action =
-    LargeVariant<Crash, Restart, Configure, Pause, Resume, JumpClock, Move, SlowDisk, SetRoom, Wipe,
-                 Damage, CopyDisk, StartCopy, Clone, Cut, Heal, Reset, Connect, Intercept, Calm,
-                 Request, Abandon, Watch, Rot, EtcdCall, Vanish, SetLink, SetSyncs, Starve, Purge>;
+using Action = LargeVariant<Crash, Restart, Configure, Pause, Resume, JumpClock, Move, SlowDisk,
+                            SetRoom, Wipe, Damage, CopyDisk, StartCopy, Clone, Cut, Heal, Reset,
+                            Connect, Intercept, Calm, Request, Abandon, Watch, Rot, EtcdCall,
+                            Vanish, SetLink, SetSyncs, Starve, Purge, SetWallClock>;
 
 // Returns whether the action is a client's, as opposed to a fault or an operator's request.
 inline bool is_of_client(const Action& action) {

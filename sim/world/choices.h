@@ -41,6 +41,7 @@ enum class Stream : std::uint8_t {
   kAim,
   kConditions,
   kStarts,
+  kWallClocks,
   kCount,
 };
 

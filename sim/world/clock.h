@@ -9,6 +9,11 @@ namespace anchor::sim {
 // When a machine starts, its clock shows a time up to this one.
 inline constexpr Duration kLatestClockStart = 3600s;
 
+// Returns the true Unix time at an instant of the world.
+inline Duration unix_time_at(Instant now) {
+  return 1'800'000'000s + now.time_since_epoch();
+}
+
 // A node's monotonic clock. Each clock has its own epoch and runs too fast or too slow. A clock may
 // also jump forward, as after a suspend.
 class DriftingClock {

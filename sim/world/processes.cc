@@ -107,9 +107,7 @@ void Processes::run_replica(Node& node, storage::RecoveredMember recovered,
   state_.count(FaultCounts::kEntriesReplayed,
                node.replica->applied_index() - raft.state().snapshot_index());
   if (node.room != Room::kAmple) report_room(node);
-  // The servers' clocks differ by a fraction of a second, or more.
-  node.inputs.emplace_back(WallClock{1'800'000'000s + (state_.now() - Instant()) +
-                                     static_cast<int>(node.number) * 700ms});
+  node.inputs.emplace_back(WallClock{});
   node.peers = PeerBook(Node::kFarewell);
   node.peers.follow(raft, state_.now());
   node.search.emplace(PeerSearch::Options{.cluster_id = kClusterId,
@@ -251,6 +249,12 @@ void Processes::take_turn(Node& node) {
     node.inputs.emplace_back(Persisted{durable});
   }
   Replica& replica = *node.replica;
+  // The wall clock is read for the step. Even correct ones differ a little.
+  for (Input& input : node.inputs) {
+    if (auto* wall = std::get_if<WallClock>(&input))
+      wall->since_epoch = unix_time_at(now) + static_cast<int>(node.number) * 700ms +
+                          node.wall_clock_error.value_or(Duration());
+  }
   const std::vector<Input> inputs = std::exchange(node.inputs, {});
   check_busy(node, inputs.empty());
   state_.tell(&Witness::stepping, node, inputs);

@@ -81,6 +81,8 @@ struct Node {
   // Nullopt if the server does not exist yet or has lost all its data.
   std::optional<Disk> disk{};
   DriftingClock clock;
+  // How far the wall clock is ahead; nullopt if it was never set.
+  std::optional<Duration> wall_clock_error{};
   Configure options{};
 
   // Whether the last process had --force-new-cluster.

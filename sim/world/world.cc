@@ -138,6 +138,17 @@ void World::carry_out(const JumpClock& jump) {
     state_.wake(node, now() + state_.choices.between(0us, 10ms, Stream::kTurn, node.number));
 }
 
+void World::carry_out(const SetWallClock& set) {
+  Node& node = at(set.server);
+  const Duration error = set.ahead - set.behind;
+  node.wall_clock_error = error;
+  state_.note(node, error == Duration()
+                        ? "has its wall clock corrected"
+                        : "has a wall clock that is " + duration_text(std::chrono::abs(error)) +
+                              (error > Duration() ? " ahead" : " behind"));
+  if (node.up()) state_.give(node, WallClock{});
+}
+
 void World::carry_out(const Move& move) {
   Node& node = at(move.server);
   state_.count(FaultCounts::kMoves);

@@ -74,6 +74,7 @@ class World {
   void carry_out(const Resume& resume) { processes_.resume(at(resume.server)); }
   void carry_out(const Starve& starve);
   void carry_out(const JumpClock& jump);
+  void carry_out(const SetWallClock& set);
   void carry_out(const Move& move);
   void carry_out(const SlowDisk& slow);
   void carry_out(const SetSyncs& syncs);

@@ -21,6 +21,7 @@ TEST(RepairHistory, OneCaseInformsForADayAndTwoWarnFor30Days) {
   history.add(120 * kDay, "second");
   EXPECT_TRUE(history.warning(129 * kDay).value().next.starts_with("replace this disk"));
   EXPECT_FALSE(history.warning(130 * kDay));
+  EXPECT_FALSE(history.warning(10 * kDay)) << "the clock was ahead";
 }
 
 TEST(RepairHistory, RestartDuringMendingAddsNoCase) {

@@ -25,9 +25,9 @@ std::string what(const SimulationResult& result) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0x36530bbd31bb66f3, 0x5c803a52b48eea8c,
-                                                    0xa45aaa3f8bd44709, 0xb7269f64307dd458,
-                                                    0x43cdb54eeb35e256};
+  constexpr std::array<std::uint64_t, 5> kHashes = {0xbc0f434b0597fb99, 0xce8cb4e6d9fec9e5,
+                                                    0xcdfd7502c460df9a, 0xf3c7ab1bc8ae3369,
+                                                    0xb7f5931dce8ac084};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }

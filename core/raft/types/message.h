@@ -158,7 +158,7 @@ struct HeartbeatReply {
   friend bool operator==(const HeartbeatReply&, const HeartbeatReply&) = default;
 };
 
-// Measures the link between two voters. Its term is zero, like that of a Pong.
+// Measures the link to a voter, and asks for its wall clock. Its term is zero, like that of a Pong.
 struct Ping {
   Instant sent{};
 
@@ -186,6 +186,7 @@ struct Fitness {
 struct Pong {
   Instant echo{};  // Ping::sent
   Fitness fitness{};
+  Duration unix_time{};  // by the sender's own wall clock; zero if unknown
 
   friend bool operator==(const Pong&, const Pong&) = default;
 };

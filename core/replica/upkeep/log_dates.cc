@@ -9,9 +9,10 @@ namespace anchor {
 std::expected<raft::LogPosition, raft::ProposalRefused> LogDates::propose(raft::Raft& raft,
                                                                           const Bytes& command,
                                                                           Instant now) {
-  if (!offset_) return raft.propose(command);
+  const auto& clock = raft.state().wall_clocks.reading();
+  if (!clock) return raft.propose(command);
   const auto time_s = static_cast<std::uint32_t>(
-      std::clamp<std::int64_t>((*offset_ + (now - Instant())) / 1s, 1, UINT32_MAX));
+      std::clamp<std::int64_t>((clock->offset + (now - Instant())) / 1s, 1, UINT32_MAX));
   if (time_s == time_s_ && raft.term() == term_) return raft.propose(command);
   const auto position = raft.propose(kv::with_time(command, time_s));
   if (position) {

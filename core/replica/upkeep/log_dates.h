@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <expected>
-#include <optional>
 
 #include "core/base/bytes.h"
 #include "core/base/time.h"
@@ -10,18 +9,16 @@
 
 namespace anchor {
 
-// Puts the time into a leader's first command of each second. So every command was proposed in the
-// second that it or the last dated command before it names.
+// Puts the cluster's time into a leader's first command of each second. So every command was
+// proposed in the second that it or the last dated command before it names.
 class LogDates {
  public:
-  void set_clock(Duration since_epoch, Instant now) { offset_ = since_epoch - (now - Instant()); }
   // Proposes the command, with the time if that is due.
   std::expected<raft::LogPosition, raft::ProposalRefused> propose(raft::Raft& raft,
                                                                   const Bytes& command,
                                                                   Instant now);
 
  private:
-  std::optional<Duration> offset_;  // of the Unix time from Instant
   // The last dated command. A later leader may have replaced one of an earlier term.
   raft::Term term_;
   std::uint32_t time_s_ = 0;

@@ -90,8 +90,9 @@ void authenticate(Calls& calls, const Call& call,
     return calls.fail(call, etcd_error(Code::kFailedPrecondition, "authentication is not enabled"));
   }
   const std::string secret = io::new_token();
-  const std::uint64_t now = server::unix_seconds();
-  const kv::LogIn login{io::sha256(secret), now, server::LoginTimes(calls.limits()).end(now)};
+  const server::NodeClock::Time time = calls.node().clock().cluster_time();
+  const kv::LogIn login{io::sha256(secret), time.reached_s,
+                        server::LoginTimes(calls.limits()).end(time.now_s)};
   calls.backend().call(
       kv::Command(login), call.caller,
       [&calls, &limit_reached, call, secret](const Outcome& outcome) {

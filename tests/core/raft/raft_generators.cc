@@ -128,7 +128,8 @@ void randomise(Ping& ping) {
 }
 void randomise(Pong& pong) {
   Fitness& fitness = pong.fitness;
-  randomise_all(pong.echo, fitness.lag, fitness.sync_time, fitness.distance, fitness.rests);
+  randomise_all(pong.echo, pong.unix_time, fitness.lag, fitness.sync_time, fitness.distance,
+                fitness.rests);
   fitness.unreached = static_cast<std::uint32_t>(draw_below(4));
   fitness.priority = static_cast<std::uint32_t>(draw_below(UINT32_MAX));
 }

@@ -1,0 +1,85 @@
+#include "core/raft/upkeep/wall_clocks.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace anchor::raft {
+namespace {
+
+bool clocks_agree(const WallClocks::Clock& a, const WallClocks::Clock& b) {
+  return std::chrono::abs(a.offset - b.offset) <= WallClocks::kTolerance + a.error + b.error;
+}
+
+}  // namespace
+
+void WallClocks::set_own(Duration offset) {
+  jumped_ |= own_ && !clocks_agree({*own_}, {offset});
+  own_ = offset;
+  changed_ = true;
+}
+
+void WallClocks::add(const ServerId& id, Duration time, Instant asked, Instant now) {
+  constexpr Duration kLatestTime = std::chrono::years(10'000);
+  if (time <= Duration() || time > kLatestTime || asked > now || asked < now - kTolerance) return;
+  const Duration error = (now - asked) / 2;
+  others_[id] = {time + error - now.time_since_epoch(), error};
+  changed_ = true;
+}
+
+void WallClocks::follow(const ServerId& self, const SharedConfiguration& configuration) {
+  if (!own_ || (!changed_ && configuration == configuration_)) return;
+  changed_ = false;
+  self_ = self;
+  configuration_ = configuration;
+  std::erase_if(others_, [&](const auto& each) {
+    return !configuration || !configuration->is_voter(each.first);
+  });
+  reading_ = reading_with(*own_);
+}
+
+bool WallClocks::take_question_due(Instant now) {
+  constexpr Duration kPause = 100ms;
+  if (now < next_question_ || !reading_ || (reading_->agreed && !jumped_)) return false;
+  // Clocks that are known to disagree are left to the regular pings.
+  const auto is_known = [&](const ServerId& id) { return id == self_ || others_.contains(id); };
+  if (!jumped_ && (!configuration_ || std::ranges::all_of(configuration_->voters, is_known)))
+    return false;
+  jumped_ = false;
+  next_question_ = now + kPause;
+  return true;
+}
+
+WallClocks::Reading WallClocks::reading_with(Duration own) const {
+  if (!configuration_ || configuration_->voters.empty()) return {own};
+  const auto clock_of = [&](const ServerId& id) -> std::optional<Clock> {
+    if (id == self_) return Clock{own};
+    const auto found = others_.find(id);
+    return found == others_.end() ? std::nullopt : std::optional(found->second);
+  };
+  Reading reading{own};
+  const Duration reached = quorum_value(*configuration_, [&](const ServerId& id) {
+    const auto clock = clock_of(id);
+    return clock ? clock->offset - clock->error : Duration::min();
+  });
+  if (reached != Duration::min()) reading.reached = reached;
+
+  std::vector<Clock> candidates{Clock{own}};
+  for (const auto& [id, clock] : others_) candidates.push_back(clock);
+  auto chosen = std::ranges::find_if(candidates, [&](const Clock& candidate) {
+    return is_quorum(*configuration_, [&](const ServerId& id) {
+      const auto clock = clock_of(id);
+      return clock && clocks_agree(candidate, *clock);
+    });
+  });
+  reading.agreed = chosen != candidates.end();
+  if (!reading.agreed && reading_) {
+    const Clock last{reading_->offset};
+    chosen = std::ranges::find_if(
+        candidates, [&](const Clock& candidate) { return clocks_agree(candidate, last); });
+  }
+  if (chosen != candidates.end()) reading.offset = chosen->offset;
+  return reading;
+}
+
+}  // namespace anchor::raft

@@ -1,0 +1,64 @@
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "core/base/time.h"
+#include "core/raft/types/configuration.h"
+
+namespace anchor::raft {
+
+// Finds the cluster's time: the time of day on which a quorum of the voters agree. It dates the log
+// and ends logins; consensus, leases and locks do not depend on it.
+//
+// A clock is kept as its offset: its Unix time minus this server's Instant. So what is known about
+// the other clocks stays true when this server's wall clock jumps, and while they do not answer.
+class WallClocks {
+ public:
+  // Clocks agree if they differ by at most this time, beyond the errors of their measurements.
+  static constexpr Duration kTolerance = 2s;
+
+  struct Clock {
+    Duration offset{};
+    Duration error{};
+  };
+  struct Reading {
+    // This server's own clock if a quorum agrees with it, or else another one with a quorum. If
+    // there is none, the clock that continues the last reading, and so has not jumped.
+    Duration offset{};
+    bool agreed = false;
+    // The latest time that the clocks of a quorum have reached; nullopt if too few are known.
+    std::optional<Duration> reached{};
+  };
+
+  // Call follow() after each of these two.
+  void set_own(Duration offset);
+  // Takes the Unix time that a voter has read between `asked` and `now`.
+  void add(const ServerId& id, Duration time, Instant asked, Instant now);
+  // Updates reading(), if a clock or the configuration has changed.
+  void follow(const ServerId& self, const SharedConfiguration& configuration);
+  // Returns whether to ask the voters now, before the next regular pings: this server has no
+  // quorum's time yet, or its clock has jumped, as the others may have too.
+  bool take_question_due(Instant now);
+
+  // These two return nullopt before set_own().
+  std::optional<Duration> own() const { return own_; }
+  const std::optional<Reading>& reading() const { return reading_; }
+  // Returns what reading() will be if this server's clock has this offset.
+  Reading reading_with(Duration own) const;
+  const std::map<ServerId, Clock>& of_others() const { return others_; }
+  // That of the last follow(); may be null.
+  const SharedConfiguration& configuration() const { return configuration_; }
+
+ private:
+  ServerId self_;
+  SharedConfiguration configuration_;
+  std::optional<Duration> own_;
+  std::map<ServerId, Clock> others_;
+  std::optional<Reading> reading_;
+  bool changed_ = false;
+  bool jumped_ = false;
+  Instant next_question_{};
+};
+
+}  // namespace anchor::raft
