@@ -1,7 +1,9 @@
 #include "io/tls/certificate_chains.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
+#include <vector>
 
 #include "core/base/text.h"
 
@@ -10,26 +12,52 @@ namespace {
 
 // --- Issuers ------------------------------------------------------------------------------------
 
+// Maximum presented certificates among which a signer is sought, since each costs verifications.
+constexpr int kSearchedCertificates = 4;
+
 bool is_valid_now(const X509* certificate) {
   return X509_cmp_timeframe(nullptr, X509_get0_notBefore(certificate),
                             X509_get0_notAfter(certificate)) == 0;
 }
 
 // Returns the trusted CA that has signed the certificate, preferring one that is valid now; null if
-// there is none, or if fewer than `least_namesakes` CAs have the issuer's name.
-Owned<X509> trusted_signer(X509_STORE_CTX* check, X509* certificate, int least_namesakes = 1) {
+// there is none.
+Owned<X509> trusted_signer(X509_STORE_CTX* check, X509* certificate) {
   ERR_set_mark();
   STACK_OF(X509)* named = X509_STORE_CTX_get1_certs(check, X509_get_issuer_name(certificate));
-  const bool searches = sk_X509_num(named) >= least_namesakes;
   Owned<X509> signer;
   while (sk_X509_num(named) > 0) {
     Owned<X509> next(sk_X509_pop(named));
-    if (!searches || (signer && is_valid_now(signer.get()))) continue;
-    if (X509_verify(certificate, X509_get0_pubkey(next.get())) == 1) signer = std::move(next);
+    if (signer && is_valid_now(signer.get())) continue;
+    if (has_signed(next.get(), certificate)) signer = std::move(next);
   }
   sk_X509_free(named);
   ERR_pop_to_mark();
   return signer;
+}
+
+// Returns the certificates whose signatures lead from this one to a trusted CA, which is the last;
+// none if there is no such path. The others are presented in this order, at `first` or later. A key
+// is used only after its own certificate has been verified.
+std::vector<Owned<X509>> signers_of(X509_STORE_CTX* check, X509* certificate, int first = 0) {
+  std::vector<Owned<X509>> signers;
+  if (Owned<X509> trusted = trusted_signer(check, certificate)) {
+    signers.push_back(std::move(trusted));
+    return signers;
+  }
+  const STACK_OF(X509)* presented = X509_STORE_CTX_get0_untrusted(check);
+  for (int i = first; i < std::min(sk_X509_num(presented), kSearchedCertificates); ++i) {
+    X509* next = sk_X509_value(presented, i);
+    if (next == certificate ||
+        X509_NAME_cmp(X509_get_subject_name(next), X509_get_issuer_name(certificate)) != 0)
+      continue;
+    signers = signers_of(check, next, i + 1);
+    if (signers.empty() || !has_signed(next, certificate)) continue;
+    X509_up_ref(next);
+    signers.emplace(signers.begin(), next);
+    return signers;
+  }
+  return {};
 }
 
 // OpenSSL prefers a trusted issuer to one that the other side presents, even an expired one.
@@ -48,21 +76,31 @@ int find_trusted_issuer(X509** issuer, X509_STORE_CTX* check, X509* certificate)
 
 // Without a key identifier, OpenSSL takes the first CA with the right name.
 int find_signing_issuer(X509** issuer, X509_STORE_CTX* check, X509* certificate) {
-  Owned<X509> signer;
-  if (X509_get0_authority_key_id(certificate) == nullptr)
-    signer = trusted_signer(check, certificate, /*least_namesakes=*/2);
-  if (!signer || !is_valid_now(signer.get()))
+  std::vector<Owned<X509>> signers;
+  if (X509_get0_authority_key_id(certificate) == nullptr &&
+      sk_X509_num(X509_STORE_CTX_get0_chain(check)) <= kSearchedCertificates)
+    signers = signers_of(check, certificate);
+  if (signers.size() > 1) return 0;  // OpenSSL goes on with the presented certificates
+  if (signers.empty() || !is_valid_now(signers.front().get()))
     return find_trusted_issuer(issuer, check, certificate);
-  *issuer = signer.release();
+  *issuer = signers.front().release();
   return 1;
 }
 
 // OpenSSL takes a certificate with its CA's name and no key identifier for self-signed, and ends
-// the chain there. Its later checks run on the chain, so they include a CA that is appended now.
-bool append_signer(X509_STORE_CTX* check) {
-  const Owned<X509> signer = trusted_signer(check, X509_STORE_CTX_get0_cert(check));
-  return signer &&
-         X509_add_cert(X509_STORE_CTX_get0_chain(check), signer.get(), X509_ADD_FLAG_UP_REF) == 1;
+// the chain there.
+bool seems_self_signed(int error) {
+  return error == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT ||
+         error == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN;
+}
+
+// OpenSSL's later checks run on the chain, so they include the CAs that are appended now.
+bool append_signers(X509_STORE_CTX* check) {
+  STACK_OF(X509)* chain = X509_STORE_CTX_get0_chain(check);
+  const auto signers = signers_of(check, sk_X509_value(chain, sk_X509_num(chain) - 1));
+  return !signers.empty() && std::ranges::all_of(signers, [chain](const Owned<X509>& signer) {
+    return X509_add_cert(chain, signer.get(), X509_ADD_FLAG_UP_REF) == 1;
+  });
 }
 
 // --- Usages and messages ------------------------------------------------------------------------
@@ -128,10 +166,10 @@ std::string problem_text(int error, const std::string& host) {
 // Returns the cause of an error whose usual text would mislead; otherwise an empty text.
 std::string rare_problem_text(X509_STORE_CTX* check, X509* certificate, bool of_caller) {
   const int error = X509_STORE_CTX_get_error(check);
-  const bool lacks_signer =
-      error == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT || error == X509_V_ERR_CERT_SIGNATURE_FAILURE;
-  if (const Owned<X509> signer = lacks_signer ? trusted_signer(check, certificate) : nullptr) {
-    if (!is_valid_now(signer.get()))
+  if (seems_self_signed(error) || error == X509_V_ERR_CERT_SIGNATURE_FAILURE) {
+    const auto signers = signers_of(check, certificate);
+    if (signers.empty()) return "";
+    if (!is_valid_now(signers.front().get()))
       return "is signed by a CA that has expired or is not valid yet";
     return "needs an authority key identifier, because its CA's name is also its own or that of "
            "another CA";
@@ -157,10 +195,9 @@ void set_issuer_search(X509_STORE* store, bool as_etcd) {
 bool excuse_as_etcd(X509_STORE_CTX* check, bool of_caller) {
   const int error = X509_STORE_CTX_get_error(check);
   // Whether an issuer may sign certificates is a check with other errors.
-  const bool excused =
-      error == X509_V_ERR_INVALID_PURPOSE
-          ? suits_etcd(check, of_caller)
-          : error == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT && append_signer(check);
+  const bool excused = error == X509_V_ERR_INVALID_PURPOSE
+                           ? suits_etcd(check, of_caller)
+                           : seems_self_signed(error) && append_signers(check);
   if (excused) X509_STORE_CTX_set_error(check, X509_V_OK);
   return excused;
 }

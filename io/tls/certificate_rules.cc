@@ -15,9 +15,10 @@ bool openssl::has_allowed_name(X509& certificate, const AllowedNames& names) {
 bool openssl::is_revoked(const STACK_OF(X509) * chain, const std::set<std::string>& serials) {
   for (int i = 0; i < sk_X509_num(chain); ++i) {
     X509* certificate = sk_X509_value(chain, i);
-    // A root chooses its own number, and may have given the same one to another certificate.
-    if (i > 0 && X509_self_signed(certificate, 0) == 1) continue;
-    if (serials.contains(serial_text(*X509_get0_serialNumber(certificate)))) return true;
+    if (!serials.contains(serial_text(*X509_get0_serialNumber(certificate)))) continue;
+    // A root chooses its own number, and may have given the same one to another certificate. Only
+    // the signature tells it from an intermediate CA of the same name.
+    if (i == 0 || !has_signed(certificate, certificate)) return true;
   }
   return false;
 }

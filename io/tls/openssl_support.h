@@ -52,6 +52,14 @@ inline int no_passphrase(char* /*buffer*/, int /*size*/, int /*writes*/, void* /
 Result<std::vector<Owned<X509>>> parse_certificates(const PemFile& file);
 Result<Owned<EVP_PKEY>> parse_key(const PemFile& file);
 
+// Checks only the signature.
+inline bool has_signed(const X509* signer, X509* certificate) {
+  ERR_set_mark();
+  const bool verified = X509_verify(certificate, X509_get0_pubkey(signer)) == 1;
+  ERR_pop_to_mark();
+  return verified;
+}
+
 std::string serial_text(const ASN1_INTEGER& serial);
 Certificate summary_of(const X509& certificate);
 // For certificates, "db1.example.com." and "db1.example.com" are the same name.

@@ -135,6 +135,48 @@ names_and_revocation_of_peers() {
   await_log 1 "no connection to m2.*'peer2' has none of the allowed names"
 }
 
+# unusual NAME USAGES [KEY]: like certify, but the key usage lacks digitalSignature.
+unusual() {
+  openssl req -x509 -newkey "${3:-ed25519}" -nodes -subj "/CN=$1" -days 365 -keyout "$1.key" \
+    -out "$1.crt" -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE \
+    -addext keyUsage=keyEncipherment,dataEncipherment -addext "extendedKeyUsage=$2" \
+    -addext "subjectAltName=IP:$network.1" 2>>openssl.log
+}
+
+certificates_that_only_etcd_takes() {
+  local port refusal
+  local own=(1 --id m1 --dir own --listen "$network.1" --port "$peer_port" --http-port "$http_port"
+    --tls-ca ca.crt --tls-client-auth require)
+  unusual member serverAuth,clientAuth rsa:2048
+  unusual stolen serverAuth,clientAuth
+  unusual mailer emailProtection
+  unusual weak serverAuth,clientAuth rsa:1024
+  revoke PEM stolen
+  sed '1i # for clients' crl >clients.crl
+  sed '1i # for peers' crl >peers.crl
+  new_members https 1
+  start 1 https member "${secure[@]}" --client-crl-file clients.crl --peer-crl-file peers.crl
+  await 200 status_as member "https://$network.1:$etcd_port/members"
+  await_log 1 'clients.crl, line 1: this is not a revocation list'
+  await_log 1 'peers.crl, line 1: this is not a revocation list'
+  await '.*peers.crl, line 1.*' own_ctl cluster health
+  for refusal in "stolen' is revoked" "mailer' has the wrong key usage" "weak' has a key that"; do
+    for port in "$etcd_port" "$peer_port"; do
+      handshake "$port" -tls1_2 -cipher DEFAULT@SECLEVEL=0 -cert "${refusal%\'*}.crt" \
+        -key "${refusal%\'*}.key" >/dev/null || true
+    done
+    await 2 grep -c "$refusal" m1.log
+  done
+
+  cluster kill 1
+  start_with "${own[@]}" --tls-cert member.crt --tls-key member.key
+  expect_exit 1 2 "'member' lacks digitalSignature"
+  start_with "${own[@]}" --tls-cert peer1.crt --tls-key peer1.key
+  await 200 status_as anna "https://$network.1:$http_port/members"
+  expect 000 status_as member "https://$network.1:$http_port/members"
+  await_log 1 "'member' lacks digitalSignature"
+}
+
 automatic_certificates() {
   local url=https://$network.1:$etcd_port
   new_members https 2
@@ -269,6 +311,7 @@ END
 
 require etcdctl openssl
 (($# > 1)) || run_in_processes rolling_change etcds_rules other_peer_ports versions_and_suites \
-  names_and_revocation_of_{clients,peers} automatic_certificates file_and_host_whitelist
+  names_and_revocation_of_{clients,peers} automatic_certificates file_and_host_whitelist \
+  certificates_that_only_etcd_takes
 create_certificates
 run_parts "${@:2}"

@@ -160,6 +160,60 @@ TEST_F(ForeignCertificates, NsCertTypeMakesNoAuthorityAndMustNotBeCritical) {
   EXPECT_TRUE(problem(issue({.ca = "mailer"})).contains("nsCertType"));
 }
 
+// Chains of a certificate, an intermediate CA and the root, without authority key identifiers.
+class NamesakeChains : public ForeignCertificates {
+ protected:
+  static Recipe intermediate(const std::string& subject, const std::string& more = "") {
+    return {.subject = subject,
+            .extension = std::string(kNoKeyId) + "\nbasicConstraints=critical,CA:TRUE\n" + more};
+  }
+  CertifiedKey chain(const std::string& subject, const Recipe& of_intermediate) const {
+    const CertifiedKey middle = issue(of_intermediate);
+    std::ofstream(directory_.path_of("middle")) << middle.certificate.text;
+    std::ofstream(directory_.path_of("middle.key")) << middle.key.text;
+    CertifiedKey own = issue({.subject = subject, .extension = kNoKeyId, .ca = "middle"});
+    own.certificate.text += middle.certificate.text;
+    return own;
+  }
+
+  // The subjects of the certificate and of the intermediate CA.
+  const std::vector<std::pair<std::string, std::string>> subjects_{
+      {"team", "team"}, {"node", "cluster"}, {"cluster", "cluster"}};
+};
+
+TEST_F(NamesakeChains, NeedEtcdsRulesAndCanBeRevoked) {
+  for (const auto& [subject, issuer] : subjects_) {
+    SCOPED_TRACE(subject);
+    const CertifiedKey own = chain(subject, intermediate(issuer));
+    EXPECT_EQ(problem(own), "");
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "authority key identifier", problem(own, {}));
+    const std::string serial = certificates_in(own.certificate)->back().serial;
+    EXPECT_TRUE(problem(own, {.revoked_serials = {serial}, .as_etcd = true}).contains("revoked"));
+  }
+}
+
+TEST_F(NamesakeChains, MustPassAllOtherChecks) {
+  authority("stranger");
+  for (const auto& [subject, issuer] : subjects_) {
+    SCOPED_TRACE(subject);
+    Recipe foreign = intermediate(issuer);
+    foreign.ca = "stranger";
+    Recipe expired = intermediate(issuer);
+    expired.options = "-days 0";
+    const std::vector<std::pair<Recipe, std::string>> flaws{
+        {foreign, "not signed by a trusted CA"},
+        {expired, "has expired"},
+        {{.subject = issuer, .extension = kNoKeyId}, "invalid CA"},
+        {intermediate(issuer, "extendedKeyUsage=emailProtection"), "wrong key usage"},
+        {intermediate(issuer, "nameConstraints=permitted;DNS:other"), "subtree"}};
+    for (const auto& [recipe, cause] : flaws)
+      EXPECT_PRED_FORMAT2(testing::IsSubstring, cause, problem(chain(subject, recipe)));
+    CertifiedKey unrelated = issue({.subject = subject, .extension = kNoKeyId, .ca = "stranger"});
+    unrelated.certificate.text += issue(intermediate(issuer)).certificate.text;
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "not signed by a trusted CA", problem(unrelated));
+  }
+}
+
 class RevocationFiles : public ForeignCertificates {
  protected:
   std::string list_of(const std::string& serial, const std::string& form) const {
