@@ -13,6 +13,7 @@
 #include "io/storage/file.h"
 #include "io/system/crash_message.h"
 #include "server/node/replica_sizes.h"
+#include "server/options/etcd_options.h"
 #include "server/options/options.h"
 #include "server/process/exit_codes.h"
 #include "server/process/memory_watch.h"
@@ -72,6 +73,7 @@ int run_server(Options options, const RunHooks& hooks) {
     ::_exit(report_exit({kExitOutOfMemory, "anchor: " + text + "\n"}, options));
   });
   memory.expect(stored_state_bytes(options.dir));
+  adopt_listed_urls(options);
   auto begun = start_up(options);
   if (!begun) return report_exit(begun.error(), options);
   if (hooks.begun) hooks.begun();
@@ -98,7 +100,11 @@ int run_server(Options options, const RunHooks& hooks) {
 
 int run_program(int argc, char** argv) {
   io::occupy_standard_streams();
-  const auto options = parse_options({argv, argv + argc}, process_environment(), check_start);
+  const auto check = [](Options options) {
+    adopt_listed_urls(options);
+    return check_start(options);
+  };
+  const auto options = parse_options({argv, argv + argc}, process_environment(), check);
   if (!options) return report_exit(options.error());
   if (!options->tui) return run_server(*options, {});
   return run_with_tui(*options, [&](const RunHooks& hooks) { return run_server(*options, hooks); });

@@ -74,6 +74,8 @@ void Joining::next_peer() {
   due_ = now_;
   next_ = (next_ + 1) % options_.peers.size();
   if (next_ != 0) return;
+  if (!options_.other_address.empty())
+    std::swap(std::get<raft::AddServer>(options_.request.request).address, options_.other_address);
   due_ += random_.between(backoff_ / 2, backoff_ + 1us);
   backoff_ = std::min(2 * backoff_, options_.backoff_max);
 }
@@ -125,7 +127,7 @@ void Joining::take_configuration(const JoinReply& reply, const raft::Configurati
 }
 
 void Joining::note(const std::string& text, Output& output) {
-  std::string& last = last_notes_[options_.peers[next_]];
+  std::string& last = last_notes_[options_.peers[next_] + " " + options_.other_address];
   if (std::exchange(last, text) != text) output.notes.push_back(text);
 }
 

@@ -80,6 +80,9 @@ class Joining {
     // `backoff_max`; each pause is drawn from its upper half.
     Duration backoff_min = 100ms;
     Duration backoff_max = 2s;
+    // Another address at which an operator may have added this server. Every second round of
+    // requests has it. Requires: empty, or the request is an AddServer with `only_if_added`.
+    std::string other_address{};
   };
   struct Call {
     std::string address;
@@ -124,7 +127,7 @@ class Joining {
   bool over_ = false;
   std::size_t next_ = 0;  // index of the next peer to ask
   Duration backoff_;
-  // The last note on each address, so that the same note is not repeated.
+  // The last note on each peer and own address, so that the same note is not repeated.
   std::map<std::string, std::string> last_notes_;
 };
 

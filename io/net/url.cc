@@ -1,13 +1,16 @@
 #include "io/net/url.h"
 
+#include <arpa/inet.h>
 #include <sys/un.h>
 
 #include <algorithm>
+#include <array>
 #include <ranges>
 #include <tuple>
 #include <utility>
 
 #include "core/base/text.h"
+#include "io/net/name_cache.h"
 #include "io/net/server_name.h"
 
 namespace anchor::io {
@@ -27,6 +30,38 @@ Result<Url> parse_socket_url(std::string_view text, UrlsFor use) {
   return Url{std::string(text), text.starts_with("unixs"), std::move(address), path};
 }
 
+// Returns HOST:PORT of a URL in lower case, except for the zone of an IPv6 address, which is the
+// name of an interface. A URL has "%25" before the zone (RFC 6874), but "%" is accepted too.
+std::string decoded_address(std::string_view text) {
+  const std::size_t percent = text.find('%');
+  if (!text.starts_with('[') || percent == std::string_view::npos) return lower_case(text);
+  std::string_view zone = text.substr(percent + 1);
+  if (zone.starts_with("25") && !zone.starts_with("25]")) zone.remove_prefix(2);
+  return lower_case(text.substr(0, percent + 1)) + std::string(zone);
+}
+
+// Returns the same text for all spellings of an IP address, and a name unchanged.
+std::string canonical_host(const std::string& host) {
+  const std::size_t zone = std::min(host.find('%'), host.size());
+  in6_addr ip{};
+  if (::inet_pton(AF_INET6, host.substr(0, zone).c_str(), &ip) != 1) return host;
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  if (IN6_IS_ADDR_V4MAPPED(&ip) != 0) {
+    ::inet_ntop(AF_INET, &ip.s6_addr32[3], text.data(), text.size());
+  } else {
+    ::inet_ntop(AF_INET6, &ip, text.data(), text.size());
+  }
+  return text.data() + host.substr(zone);
+}
+
+// etcd does not look up "localhost".
+Result<IpAddresses> compared_hosts(const std::string& host) {
+  if (host == "localhost" || host.contains(':')) return IpAddresses{canonical_host(host)};
+  auto found = look_up_host(host);
+  if (!found) return std::unexpected(found.error().prefixed("cannot resolve " + host + ": "));
+  return found;
+}
+
 }  // namespace
 
 Result<Url> parse_url(std::string_view text, UrlsFor use) {
@@ -44,7 +79,7 @@ Result<Url> parse_url(std::string_view text, UrlsFor use) {
     return invalid();
   // The two checks below know only ports that can be dialled.
   const bool any_port = rest.ends_with(":0");
-  std::string checked = lower_case(rest);
+  std::string checked = decoded_address(rest);
   if (any_port) checked.back() = '1';
   auto address = parse_host_port(checked);
   if (!address || (!is_wildcard(address->host) && !check_dialled_address(checked)))
@@ -91,6 +126,23 @@ std::string dialled_address_of(const std::vector<Url>& urls) {
   if (is_wildcard(address.host)) address.host = address.host.contains(':') ? "::1" : "127.0.0.1";
   if (address.port == 0) address.port = 1;
   return to_text(address);
+}
+
+bool same_address(std::string_view a, std::string_view b) {
+  const auto first = parse_host_port(a);
+  const auto second = parse_host_port(b);
+  return first && second && first->port == second->port &&
+         canonical_host(first->host) == canonical_host(second->host);
+}
+
+Result<bool> resolve_alike(const Url& a, const Url& b) {
+  if (a.tls != b.tls || a.address.port != b.address.port || a.socket_path != b.socket_path)
+    return false;
+  if (a.address == b.address) return true;
+  const auto first = compared_hosts(a.address.host);
+  const auto second = first ? compared_hosts(b.address.host) : first;
+  if (!second) return std::unexpected(second.error());
+  return std::ranges::find_first_of(*first, *second) != first->end();
 }
 
 }  // namespace anchor::io

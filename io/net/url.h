@@ -37,4 +37,10 @@ bool is_local(const Url& url);
 // since the cluster records one for each member. Requires: there is a URL.
 std::string dialled_address_of(const std::vector<Url>& urls);
 
+// Returns whether two texts HOST:PORT differ at most in the spelling of an IP address.
+bool same_address(std::string_view a, std::string_view b);
+// Returns whether two URLs have the same scheme and port, and their hosts have a common IP address.
+// Blocks while it looks up names.
+Result<bool> resolve_alike(const Url& a, const Url& b);
+
 }  // namespace anchor::io

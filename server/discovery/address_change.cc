@@ -106,7 +106,7 @@ void AddressChange::send_addresses(const std::string& purpose, std::function<voi
 // Requires: the state is current.
 void AddressChange::compare_with_record() {
   const raft::Member& self = *node_.raft().configuration().find(node_.raft().state().self.id);
-  if (keeps_address_ && self.address != options_.advertise) {
+  if (keeps_address_ && !io::same_address(self.address, options_.advertise)) {
     log_.warn("this member's recorded address is " + self.address + ", not " + options_.advertise +
               ": change it with 'etcdctl member update', or correct this server's options");
   }

@@ -57,6 +57,16 @@ Result<void> check_addresses(const raft::AdminRequest& request) {
   return sound ? check(*add) : sound;
 }
 
+// Spells the request's IP address as the operator did who added the server. Raft compares texts.
+void use_recorded_spelling(raft::AddServer& request, const raft::Configuration& configuration) {
+  if (!request.only_if_added ||
+      std::ranges::count(configuration.members, request.address, &raft::Member::address) > 0)
+    return;
+  for (const raft::Member& member : configuration.members) {
+    if (io::same_address(member.address, request.address)) request.address = member.address;
+  }
+}
+
 }  // namespace
 
 PeerAdmission::PeerAdmission(const uv_loop_t* loop, const Options& options, std::string id,
@@ -329,6 +339,9 @@ void PeerAdmission::take_join(JoinRequest request, std::function<void(JoinReply)
     return not_now("does not accept this address: " + sound.error().message);
   }
   if (node_->removed()) return not_now("was removed from its cluster");
+  if (auto* add = std::get_if<raft::AddServer>(&request.request);
+      add != nullptr && options_.as_etcd)
+    use_recorded_spelling(*add, state.configuration());
   node_->submit(std::move(request.request), Caller::server(),
                 [this, cluster_id = state.cluster_id,
                  answered = std::move(answered)](const Outcome& outcome) {

@@ -315,7 +315,12 @@ Result<void> read_etcd_yaml(const std::string& text, const std::string& path, Et
     if (keys.IsNull()) return failure(path + ": the file has no keys");
     return YamlReader(path, flags).run(keys);
   } catch (const YAML::Exception& error) {
-    return failure(path + ": line " + std::to_string(error.mark.line + 1) + ": " + error.msg);
+    const char* hint = lines.contains("\n\t") ? "; indent with spaces, not with tabs"
+                       : lines.contains("\xC2\xA0")
+                           ? "; replace the file's no-break spaces by plain ones"
+                           : "";
+    return failure(path + ": line " + std::to_string(error.mark.line + 1) +
+                   ": invalid YAML: " + error.msg + hint);
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <map>
 #include <ranges>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "core/base/text.h"
 #include "io/net/server_name.h"
 #include "io/net/url.h"
+#include "io/storage/data_directory.h"
 #include "server/options/etcd_values.h"
 
 namespace anchor::server {
@@ -437,6 +439,39 @@ class FlagTranslator {
 
 Result<TranslatedFlags> translate_etcd_flags(const EtcdFlags& flags) {
   return FlagTranslator(flags).run();
+}
+
+void adopt_listed_urls(Options& options) {
+  const auto address = options.peer_addresses.find(options.id);
+  if (!options.as_etcd || options.founders.empty() || address == options.peer_addresses.end() ||
+      address->second == options.advertise)
+    return;
+  // With data of anchor or etcd, --initial-cluster may be outdated.
+  std::error_code ignored;
+  if (io::has_member_files(options.dir) ||
+      std::filesystem::exists(options.dir + "/member/snap/db", ignored))
+    return;
+  const auto listed = std::ranges::find_if(options.peer_urls, [&](const auto& urls) {
+    return urls.size() == options.advertise_peer_urls.size() &&
+           io::dialled_address_of(urls) == address->second;
+  });
+  if (listed == options.peer_urls.end()) return;
+  std::string lookup_error;
+  const auto is_advertised = [&](const io::Url& url) {
+    return std::ranges::any_of(options.advertise_peer_urls, [&](const io::Url& own) {
+      const Result<bool> alike = io::resolve_alike(url, own);
+      if (!alike) lookup_error = alike.error().message;
+      return alike.value_or(false);
+    });
+  };
+  if (std::ranges::all_of(*listed, is_advertised)) {
+    options.advertise_peer_urls = *listed;
+    options.advertise = address->second;
+  } else if (!lookup_error.empty()) {
+    options.first_start_error =
+        "--initial-cluster and --initial-advertise-peer-urls differ for this member: " +
+        lookup_error + "; make them the same";
+  }
 }
 
 }  // namespace anchor::server

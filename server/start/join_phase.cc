@@ -11,8 +11,13 @@ namespace anchor::server {
 namespace {
 
 Joining::Options with_placement(Joining::Options options, const PhaseContext& context) {
-  std::get<raft::AddServer>(options.request.request).only_if_added =
-      context.is_placed_by_operator();
+  auto& request = std::get<raft::AddServer>(options.request.request);
+  request.only_if_added = context.is_placed_by_operator();
+  // etcd finds its member by the URLs in --initial-cluster.
+  const auto& listed = context.options.peer_addresses;
+  const auto own = listed.find(request.id.name());
+  if (context.options.as_etcd && own != listed.end() && own->second != request.address)
+    options.other_address = own->second;
   return options;
 }
 

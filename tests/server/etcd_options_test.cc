@@ -6,6 +6,7 @@
 
 #include "io/net/socket_address.h"
 #include "server/etcd/service/auto_compaction.h"
+#include "server/options/etcd_options.h"
 #include "server/options/option_table.h"
 #include "server/options/options.h"
 #include "server/start/ports.h"
@@ -251,8 +252,39 @@ TEST(EtcdOptions, WildcardCoversBothFamiliesUnlessItsPortIsShared) {
   EXPECT_EQ(ports_of(own).front().address.host, "0.0.0.0");
 }
 
+TEST(EtcdOptions, ZoneIsDecodedAndKeepsItsCase) {
+  for (const std::string url : {"http://[FE80::1%25enP1]:1", "http://[fe80::1%enP1]:1"})
+    EXPECT_EQ(parse({"--initial-advertise-peer-urls", url}).value().advertise, "[fe80::1%enP1]:1");
+}
+
+TEST(EtcdOptions, FounderWithoutDataTakesListedUrlsThatEqualItsOwn) {
+  const io::TemporaryDirectory directory;
+  const auto address = [&](const std::string& own, const std::string& listed) {
+    Options options =
+        parse({"--data-dir", directory.path(), "--initial-advertise-peer-urls=http://" + own,
+               "--initial-cluster=default=" + listed})
+            .value();
+    adopt_listed_urls(options);
+    return options.advertise;
+  };
+  EXPECT_EQ(address("[fd00::a]:1", "http://[fd00:0::0A]:1"), "[fd00:0::0a]:1");
+  EXPECT_EQ(address("[::ffff:10.0.0.1]:1", "http://10.0.0.1:1"), "10.0.0.1:1");
+  for (const char* other :
+       {"http://[fd00::b]:1", "http://[fd00:0::a]:2", "https://[fd00:0::a]:1",
+        "http://[fd00::a%25lo]:1", "http://[fd00:0::a]:1,default=http://[::1]:1"})
+    EXPECT_EQ(address("[fd00::a]:1", other), "[fd00::a]:1");
+  EXPECT_EQ(address("localhost:1", "http://127.0.0.1:1"), "localhost:1");
+  std::ofstream(directory.path_of("raft.db")) << "data";
+  EXPECT_EQ(address("[fd00::a]:1", "http://[fd00:0::a]:1"), "[fd00::a]:1");
+}
+
 TEST(EtcdOptions, VariableForApiV2OnlyGivesNote) {
   EXPECT_TRUE(parse({}, {{"ETCD_ENABLE_V2", "true"}}).value().notes.at(0).contains("no effect"));
+}
+
+TEST(EtcdOptions, InvisibleCausesOfInvalidYamlAreNamed) {
+  EXPECT_TRUE(parse_file("socket-options:\n\treuse-port: true\n").error().text.contains("tabs"));
+  EXPECT_TRUE(parse_file("name:\u00A0m1\ndata-dir: a\n").error().text.contains("no-break"));
 }
 
 TEST(EtcdOptions, FileMayWriteNumbersAsYamlDoes) {

@@ -71,6 +71,19 @@ class JoiningTest : public testing::Test {
   JoinRequest request_;
 };
 
+TEST_F(JoiningTest, TriesBothOwnAddressesAndReportsEachRefusalOnce) {
+  Joining::Options both = options();
+  both.peers = {"a:1"};
+  both.other_address = "listed:1";
+  joining_ = Joining(both);
+  std::size_t reported = 0;
+  for (const char* address : {"n4:1", "listed:1", "n4:1", "listed:1"}) {
+    reported += notes(reply_refused(raft::AdminRefusal::kNotFound, address)).size();
+    EXPECT_EQ(std::get<raft::AddServer>(request_.request).address, address);
+  }
+  EXPECT_EQ(reported, 2U);
+}
+
 TEST_F(JoiningTest, AsksNewPeersAfterListHasShrunk) {
   notes(not_now("no leader"));
   notes(not_now("no leader"));
