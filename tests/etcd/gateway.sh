@@ -198,7 +198,7 @@ only_anchor() {
   expect '.*"code":12.*405 .*' post /v3/kv/range '' -X GET
   expect '.*"code":9.*400 application/json' post /v3/auth/authenticate '{}'
   for port in "$http_port" "$etcd_port"; do
-    expect '\{"etcdserver":"3.5.24","etcdcluster":"3.5.0"\}' \
+    expect '\{"etcdserver":"3.5.33","etcdcluster":"3.5.0"\}' \
       curl -fsS "http://$network.1:$port/version"
   done
   expect true jq -r '.health | strings' <(curl -fsS "http://$endpoint/health")

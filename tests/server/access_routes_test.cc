@@ -23,8 +23,8 @@ TEST(RouteRights, EveryRouteHasOneAndFewAreOpen) {
   EXPECT_EQ(open, (std::set<std::string_view>{
                       "/console", "/console/{file}", "/health", "/livez", "/readyz", "/version",
                       "/health (etcd)", "other (etcd)", "/etcdserverpb.Cluster/MemberList",
-                      "/grpc.health.v1.Health/Check", "/grpc.health.v1.Health/Watch",
-                      "/metrics (etcd)", "other (metrics)"}));
+                      "/etcdserverpb.Auth/AuthStatus", "/grpc.health.v1.Health/Check",
+                      "/grpc.health.v1.Health/Watch", "/metrics (etcd)", "other (metrics)"}));
 }
 
 // A test over real servers checks the rights of every operation in that document.

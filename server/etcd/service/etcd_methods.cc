@@ -89,7 +89,7 @@ constexpr auto kRows = std::to_array<MethodRow>({
      kNoAudit, kUnary, by<defragment>},
     {kAuthenticate, "/etcdserverpb.Auth/Authenticate", "/v3/auth/authenticate", kLogin, kNoAudit,
      kUnary, by<authenticate>},
-    {kAuthStatus, "/etcdserverpb.Auth/AuthStatus", "/v3/auth/status", kUser, kNoAudit, kUnary,
+    {kAuthStatus, "/etcdserverpb.Auth/AuthStatus", "/v3/auth/status", kAnyone, kNoAudit, kUnary,
      by<auth_status>},
     {kAuthEnable, "/etcdserverpb.Auth/AuthEnable", "/v3/auth/enable", kRoot, kAuditsAccess, kUnary,
      by<change_access>},

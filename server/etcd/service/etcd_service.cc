@@ -77,6 +77,9 @@ void Service::handle(const Request& request, io::HttpTicket ticket, const Caller
   }
   if (const auto status = parts_->unavailable()) return calls.fail(call, *status);
   if (request.needs_leader && !calls.node().raft().leader()) return calls.fail(call, no_leader());
+  // A server that has just joined would report that access control is off.
+  if (request.method == Method::kAuthStatus && !calls.node().rights_known())
+    return calls.fail(call, no_leader());
   // gRPC clients leave by themselves, and would not repeat a write that was on its way.
   const bool lasts = answers_in_stream(request.method) || waits_in_queue(request.method);
   const bool finishes = request.form == Form::kGrpc && !lasts;

@@ -245,6 +245,10 @@ func TestAccessMemberListNeedsNoCredentials(t *testing.T) {
 	equal(t, "members", len(list.Members), 3)
 }
 
+func TestAccessAuthStatusNeedsNoCredentials(t *testing.T) {
+	equal(t, "enabled", dialTLS(t, 1).authEnabled(), true)
+}
+
 func TestAccessLeaseHidesKeysThatUserMayNotRead(t *testing.T) {
 	c := dialTLS(t, 1).with("token", addUser(t, "dora", "--write", "app/"))
 	lease := c.grant(600)

@@ -42,7 +42,7 @@ func TestClusterStatusAndHeadersDescribeServer(t *testing.T) {
 		revision := c.revision()
 		s := c.status()
 		equal(t, "status", []any{s.Version, s.Leader, s.Header.Revision, s.IsLearner, s.Errors},
-			[]any{"3.5.24", leader, revision, false, "[]"})
+			[]any{"3.5.33", leader, revision, false, "[]"})
 		if s.DbSize <= 0 || s.DbSizeInUse <= 0 || s.RaftTerm == 0 || s.RaftAppliedIndex == 0 ||
 			s.RaftIndex < s.RaftAppliedIndex || s.Header.ClusterId == 0 {
 			t.Errorf("implausible status: %v", s)
