@@ -242,6 +242,7 @@ function(anchor_script_test name script)
   anchor_command_test(${name} ${script_UNPARSED_ARGUMENTS} NEEDS anchor anchorctl launcher
     COMMAND ${here}/${script} ${PROJECT_BINARY_DIR} ${script_ARGUMENT})
 endfunction()
+anchor_script_test(cluster.ipv6 cluster/ipv6.sh WAITS NEEDS tests_cluster)
 anchor_script_test(docs.day docs/day_test.sh WAITS)
 anchor_script_test(docs.options docs/options.sh)
 anchor_script_test(docs.tutorial docs/tutorial.sh)

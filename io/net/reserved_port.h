@@ -12,15 +12,18 @@ class ReservedPort {
   ReservedPort();
   ~ReservedPort();
   ReservedPort(ReservedPort&& other) noexcept
-      : socket_(std::exchange(other.socket_, -1)), number_(other.number_) {}
+      : socket_(std::exchange(other.socket_, -1)), host_(other.host_), number_(other.number_) {}
   ReservedPort& operator=(ReservedPort&&) = delete;
 
+  // Returns "127.0.0.1", or "::1" on a machine without IPv4.
+  const char* host() const { return host_; }
   std::uint16_t number() const { return number_; }
   // Listens on the port, so that it is in use.
   void listen() const;
 
  private:
-  int socket_;
+  int socket_ = -1;
+  const char* host_ = nullptr;
   std::uint16_t number_ = 0;
 };
 

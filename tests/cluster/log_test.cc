@@ -3,6 +3,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <csignal>
+#include <filesystem>
 #include <nlohmann/json.hpp>
 #include <sstream>
 #include <string>
@@ -36,6 +38,15 @@ TEST(ServerLog, IsNotFloodedByInvalidDataOnPeerPort) {
   // seconds.
   EXPECT_GE(count_of(node.output(), "cut off a connection"), 1);
   EXPECT_LE(count_of(node.output(), "cut off a connection"), 50) << node.output();
+}
+
+TEST(ServerLog, ContinuesInNewFileAfterSighup) {
+  Cluster cluster(1);
+  const std::string path = cluster.path_of("rotated");
+  ASSERT_TRUE(cluster.start({"--log-files", path}));
+  std::filesystem::rename(path, path + ".1");
+  cluster[0].process().signal(SIGHUP);
+  EXPECT_TRUE(eventually([&] { return file_text(path).contains("received SIGHUP"); }));
 }
 
 TEST(ServerLog, IsNotFloodedWithoutQuorum) {

@@ -1,6 +1,5 @@
 #include "tests/cluster/harness/connection.h"
 
-#include <arpa/inet.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -11,24 +10,31 @@
 #include <cerrno>
 #include <utility>
 
+#include "io/net/reserved_port.h"
+#include "io/net/socket_address.h"
 #include "io/storage/file.h"
 
 namespace anchor::cluster {
 
+const char* loopback_host() {
+  static const char* const kHost = io::ReservedPort().host();
+  return kHost;
+}
+
+std::string Endpoint::text() const {
+  return io::to_text(io::HostPort{address, port});
+}
+
 Result<Connection> Connection::open(const Endpoint& endpoint, Duration patience) {
-  Connection connection(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(endpoint.port);
-  if (::inet_pton(AF_INET, endpoint.address.c_str(), &address.sin_addr) != 1) {
-    return failure(endpoint.address + " is not an IPv4 address");
-  }
+  const auto address = io::numeric_address({endpoint.address, endpoint.port});
+  if (!address) return failure(endpoint.address + " is not an IP address");
+  Connection connection(::socket(address->ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
   // On Linux, this limits both connect(2) and send(2).
   const auto us = std::chrono::duration_cast<std::chrono::microseconds>(patience).count();
   const timeval longest{.tv_sec = us / 1'000'000, .tv_usec = us % 1'000'000};
   ::setsockopt(connection.socket_, SOL_SOCKET, SO_SNDTIMEO, &longest, sizeof(longest));
-  if (::connect(connection.socket_, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) !=
-      0) {
+  if (::connect(connection.socket_, reinterpret_cast<const sockaddr*>(&*address),
+                io::size_of(*address)) != 0) {
     return std::unexpected(io::system_error("connect", errno));
   }
   const int yes = 1;

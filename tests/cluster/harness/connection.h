@@ -11,10 +11,15 @@
 
 namespace anchor::cluster {
 
+// Returns "127.0.0.1", or "::1" in a network without IPv4.
+const char* loopback_host();
+
 // The address at which a server listens.
 struct Endpoint {
   std::uint16_t port = 0;
-  std::string address = "127.0.0.1";
+  std::string address = loopback_host();
+
+  std::string text() const;
 };
 
 // A blocking TCP connection, for bytes of any kind.

@@ -56,8 +56,7 @@ Result<void> HttpClient::connect() {
     if (auto started = connection->start_tls(*access_.tls, endpoint_.address); !started)
       return started;
   }
-  session_ = std::make_unique<Session>(std::move(*connection),
-                                       endpoint_.address + ":" + std::to_string(endpoint_.port));
+  session_ = std::make_unique<Session>(std::move(*connection), endpoint_.text());
   return {};
 }
 

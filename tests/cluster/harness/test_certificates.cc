@@ -57,7 +57,7 @@ std::vector<std::string> tls_options(const Node& node, std::vector<std::string> 
 std::string served_serial(const io::ReservedPort& port, const io::TlsContext& context) {
   auto connection = Connection::open(port.number());
   if (!connection) return connection.error().message;
-  const auto started = connection->start_tls(context, "127.0.0.1");
+  const auto started = connection->start_tls(context, loopback_host());
   return started ? connection->server_certificate().serial : started.error().message;
 }
 

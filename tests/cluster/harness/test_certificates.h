@@ -18,7 +18,7 @@ class TestAuthority {
   const io::CertifiedKey& own() const { return own_; }
   const std::string& pem() const { return own_.certificate.text; }
   io::CertifiedKey server(const std::string& id, std::chrono::days lifetime = kLifetime,
-                          const std::string& host = "127.0.0.1") const;
+                          const std::string& host = loopback_host()) const;
   io::CertifiedKey client(const std::string& user, std::chrono::days lifetime = kLifetime) const;
   // Gives the node a certificate of this CA, and lets the node and its clients trust this CA.
   void certify(Node& node) const;

@@ -36,7 +36,7 @@ std::vector<std::string> Node::arguments() const {
 void Node::start(const std::vector<std::string>& more) {
   std::vector<std::string> all = arguments();
   all.insert(all.end(), more.begin(), more.end());
-  if (!setup_.host.empty()) all.insert(all.end(), {"--listen", setup_.host});
+  if (peer().address != "127.0.0.1") all.insert(all.end(), {"--listen", peer().address});
   // Tests use many small data directories; the default reserve would fill the disk.
   if (setup_.test_options && std::ranges::find(all, "--disk-reserve") == all.end()) {
     all.insert(all.end(), {"--disk-reserve", "1MiB"});

@@ -18,7 +18,7 @@ namespace anchor::cluster {
 
 // Where and how a server runs.
 struct NodeSetup {
-  // An address of its own, with the ports 9001 and 8001. Empty: free ports of 127.0.0.1.
+  // An address of its own, with the ports 9001 and 8001. Empty: free ports of loopback_host().
   std::string host{};
   int network_namespace = -1;     // for setns(2); -1: inherited
   Duration patience = kPatience;  // for the answer to a request
@@ -35,8 +35,8 @@ class Node {
   const std::string& id() const { return id_; }
   Endpoint peer() const { return endpoint(peer_port_, 9001); }
   Endpoint http() const { return endpoint(http_port_, 8001); }
-  std::string peer_address() const { return peer().address + ":" + std::to_string(peer().port); }
-  std::string http_address() const { return http().address + ":" + std::to_string(http().port); }
+  std::string peer_address() const { return peer().text(); }
+  std::string http_address() const { return http().text(); }
   // A server with a host of its own does not use these two.
   const io::ReservedPort& peer_port() const { return peer_port_; }
   const io::ReservedPort& http_port() const { return http_port_; }
