@@ -199,6 +199,8 @@ std::expected<Source, Failure> Source::open_silently(const SourceFlags& flags,
                                                      const Context& context) {
   auto archive = open_archive(flags.url.value_or(""), flags.key_files, context.options.environment);
   if (!archive) return std::unexpected(backup_failure(archive.error()));
+  if (const auto warning = archive->store->warning(); !warning.empty())
+    print_warning(warning, context);
   Source source(context);
   source.archive_ = std::make_shared<const Archive>(*std::move(archive));
   auto catalogs = read_catalogs(*source.archive_->store);

@@ -44,8 +44,7 @@ bool CredentialCache::is_valid(WallTime now) const {
 
 void CredentialCache::remember(Result<S3Credentials> fetched, WallTime now) {
   const bool has_failed = !fetched;
-  if (!has_failed || !is_valid(now) || fetched.error().kind == Error::Kind::kDenied)
-    current_ = std::move(fetched);
+  if (!has_failed || !is_valid(now)) current_ = std::move(fetched);
   std::chrono::milliseconds pause = kShortestFetchPause;
   if (current_ && !current_->expiry) {
     pause = source_.reuse;

@@ -15,16 +15,7 @@ std::unexpected<Error> no_s3_credentials(const AwsConfig& config) {
       "; for the role of an EC2 instance, add ?credentials=instance to the URL");
 }
 
-std::unexpected<Error> unsupported_in_profile(const AwsConfig& config, const std::string& key) {
-  return failure("no credentials for S3: the profile " + in_quotes(config.profile_name()) +
-                     " has " + key +
-                     ", but only keys without a role, and web_identity_token_file, are supported",
-                 Error::Kind::kDenied);
-}
-
-// Keys beside a role are those of another identity, which is only meant to assume the role.
 Result<S3Credentials> keys_in_profile(const AwsConfig& config) {
-  if (!config.in_profile("role_arn").empty()) return unsupported_in_profile(config, "role_arn");
   S3Credentials keys{config.in_profile("aws_access_key_id"),
                      config.in_profile("aws_secret_access_key"),
                      config.in_profile("aws_session_token")};
@@ -103,14 +94,24 @@ Result<CredentialSource> choose_credential_source(const S3Settings& settings) {
                      config->variable({"AWS_SESSION_TOKEN"})};
   if (keys.key_id.empty() != keys.secret.empty()) return no_s3_credentials(*config);
   if (!keys.key_id.empty()) return CredentialSource{[keys] { return keys; }};
-  if (keys_in_profile(*config)) return profile_source(settings.environment);
+  if (keys_in_profile(*config)) {
+    CredentialSource source = profile_source(settings.environment);
+    if (!config->in_profile("role_arn").empty()) {
+      source.warning = "ignoring role_arn of the AWS profile " + in_quotes(config->profile_name()) +
+                       ": requests act as the user of its keys. Remove role_arn, or replace the "
+                       "keys by web_identity_token_file";
+    }
+    return source;
+  }
 
   const std::string token_file =
       config->setting({"AWS_WEB_IDENTITY_TOKEN_FILE"}, "web_identity_token_file");
   if (!token_file.empty()) return web_identity_source(*config, settings, token_file);
   // A later source would act as another identity than the profile names.
   for (const char* key : {"role_arn", "credential_process", "sso_session", "sso_start_url"}) {
-    if (!config->in_profile(key).empty()) return unsupported_in_profile(*config, key);
+    if (config->in_profile(key).empty()) continue;
+    return failure("no credentials for S3: the profile " + in_quotes(config->profile_name()) +
+                   " has " + key + ", but only keys and web_identity_token_file are supported");
   }
   if (lower_case(config->in_profile("credential_source")) == "ec2instancemetadata")
     return instance_source(*config);

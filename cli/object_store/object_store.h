@@ -71,6 +71,8 @@ class ObjectStore {
   virtual std::string location(const std::string& name) const = 0;
   // Returns a name that tells this store from others, and has no secret.
   virtual std::string title() const = 0;
+  // Returns what the user should know about the configuration; empty if there is nothing.
+  virtual std::string warning() const { return {}; }
 
   Result<void> write(const std::string& name, std::string_view bytes);
 };

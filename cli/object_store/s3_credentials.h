@@ -23,11 +23,12 @@ struct S3Credentials {
 };
 
 struct CredentialSource {
-  // An error contains no secret. It is kDenied if earlier credentials must not be used either, and
-  // otherwise kUnreachable or kOther.
+  // An error is kUnreachable or kOther, and contains no secret.
   std::function<Result<S3Credentials>()> fetch;
   // How long credentials without an expiry are used before they are fetched again.
   std::chrono::milliseconds reuse = std::chrono::minutes(5);
+  // Names a part of the configuration that is ignored; else empty.
+  std::string warning{};
 };
 
 // Parses the JSON that containers and instances get. Returns nullopt if it has no credentials.

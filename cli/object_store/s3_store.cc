@@ -132,7 +132,7 @@ class S3Upload final : public ObjectStore::Upload {
 class S3Store final : public ObjectStore {
  public:
   S3Store(S3Settings settings, CredentialSource source, Duration patience)
-      : bucket_{{std::move(settings), std::move(source), patience}} {}
+      : warning_(source.warning), bucket_{{std::move(settings), std::move(source), patience}} {}
 
   Result<std::vector<Listed>> list(const std::string& folder, const NameRange& range) override {
     return list_s3(bucket_.requests, key_of(folder), range);
@@ -176,6 +176,8 @@ class S3Store final : public ObjectStore {
     return {};
   }
 
+  std::string warning() const override { return warning_; }
+
   std::string title() const override {
     std::string text = location("");
     text.pop_back();
@@ -198,6 +200,7 @@ class S3Store final : public ObjectStore {
     return bucket_.requests.check(action, request, reply);
   }
 
+  std::string warning_;
   S3Bucket bucket_;
 };
 

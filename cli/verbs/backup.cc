@@ -65,6 +65,8 @@ ExitCode BackupRunVerb::run(const Context& context) const {
   const SignalQueue signals;
   auto archive = backup::open_archive(url_, key_files_, context.options.environment, kPatience);
   if (!archive) return report(Failure{ExitCode::kUsage, archive.error().message}, context);
+  if (const auto warning = archive->store->warning(); !warning.empty())
+    print_warning(warning, context);
   backup::AgentState agent{context, options_, *std::move(archive)};
   const auto metrics = metrics_ ? backup::serve_metrics(*metrics_, agent.meters) : nullptr;
   if (!metrics) return report(Failure{.cause = metrics.error().message}, context);

@@ -128,21 +128,14 @@ class Credentials(BackupCase):
         self.path("config").write_text(f"[default]\nrole_arn={ARN}\nsource_profile=other\n")
         self.assertIn("role_arn", self.listed(self.container, code=10))
 
-    def test_keys_beside_a_role_never_sign(self):
+    def test_keys_beside_a_role_get_a_warning(self):
         keys = "[default]\naws_access_key_id=file\naws_secret_access_key=s\n"
-        role = f"{keys}role_arn={ARN}\n"
-        self.path("config").write_text(role)
-        self.assertIn("role_arn", self.listed({}, code=10))
-        self.path("config").write_text(f"{role}web_identity_token_file={self.token}\n")
-        self.listed({})
-        self.assertEqual(set(self.signers), {"key0"})
-
         self.path("config").write_text(keys)
+        self.assertNotIn("role_arn", self.listed({}))
+        self.path("config").write_text(f"{keys}role_arn={ARN}\n")
+        self.assertIn("ignoring role_arn", self.listed({}))
         self.start_cluster()
-        agent = self.start_agent()
-        agent.catch_up()
-        self.path("config").write_text(role)
-        self.write_until(agent, lambda: "role_arn" in agent.output())
+        self.start_agent().says("ignoring role_arn")
 
     def test_container_gets_its_token_without_a_proxy(self):
         self.container |= {"AWS_CONTAINER_AUTHORIZATION_TOKEN": "Basic hidden"}
