@@ -83,7 +83,6 @@ install_npm_packages() {
 install_other_programs() {
   install_missing "${test_packages[@]}" "${etcd_packages[@]}" "${other_programs[@]}"
   command -v kubectl >/dev/null || install_missing kubernetes-client
-  command -v busybox >/dev/null || install_missing busybox
   install_npm_packages
 }
 

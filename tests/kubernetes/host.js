@@ -20,7 +20,6 @@ export async function prepareHost() {
   process.umask(0o022);
   await shell(`mount -t tmpfs -o mode=755 tmpfs /run
     install -D -t /run/bin "$PROGRAMS/anchor" "$PROGRAMS/anchorctl"
-    install "$(command -v busybox)" /run/bin/wget
     ip link set lo up`);
 }
 

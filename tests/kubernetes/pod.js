@@ -29,10 +29,6 @@ export class Pod {
     return required(this.daemon);
   }
 
-  get #scheme() {
-    return this.#environment().ANCHOR_TLS_CA ? "HTTPS" : "HTTP";
-  }
-
   /** Creates the network and the file system. */
   async create() {
     const { network, root, cluster } = this;
@@ -127,7 +123,7 @@ export class Pod {
    * @param {{port: string | number, scheme?: string}} target
    * @returns {Promise<number | undefined>}
    */
-  request(options, target = { port: "client", scheme: this.#scheme }) {
+  request(options, target = required(this.container.readinessProbe?.httpGet)) {
     const port = required(this.container.ports?.find(({ name }) => name === target.port));
     return new Promise((resolve, reject) => {
       const all = {
@@ -147,9 +143,7 @@ export class Pod {
 
   /** @param {"startup" | "readiness" | "liveness"} kind */
   async probe(kind) {
-    const { exec, httpGet } = required(this.container[`${kind}Probe`]);
-    if (exec) return (await this.exec(required(exec.command)).catch(() => null)) !== null;
-    const target = required(httpGet);
+    const target = required(this.container[`${kind}Probe`]?.httpGet);
     return (await this.request({ path: target.path }, target)) === 200;
   }
 

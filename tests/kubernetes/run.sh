@@ -9,7 +9,7 @@ PROGRAMS=$(realpath "${1:?usage: $0 DIRECTORY_WITH_PROGRAMS [PATTERN]}")
 export PROGRAMS PATH=$PATH:/usr/sbin KUBECONFIG=/dev/null
 cd "$(dirname "$0")"
 
-for tool in kubectl:kubernetes-client dnsmasq:dnsmasq-base ip:iproute2 node:nodejs busybox; do
+for tool in kubectl:kubernetes-client dnsmasq:dnsmasq-base ip:iproute2 node:nodejs; do
   command -v "${tool%:*}" >/dev/null ||
     { echo "${tool%:*} is missing: install the package ${tool#*:}" >&2; exit 1; }
 done

@@ -23,26 +23,12 @@
 - op: replace
   path: /spec/template/spec/containers/0/env/6/value
   value: https://anchor.$(POD_NAMESPACE).svc:8001,https://anchor.$(POD_NAMESPACE).svc.cluster.local:8001
-# On the client port, probes would wait behind clients' handshakes. Their own port is on loopback,
-# because it serves /metrics to anyone. Its check linearizable_read equals the usual /readyz.
 - op: add
-  path: /spec/template/spec/containers/0/args/-
-  value: --listen-metrics-urls=http://127.0.0.1:8019
-- op: remove
-  path: /spec/template/spec/containers/0/startupProbe/httpGet
+  path: /spec/template/spec/containers/0/startupProbe/httpGet/scheme
+  value: HTTPS
 - op: add
-  path: /spec/template/spec/containers/0/startupProbe/exec
-  value:
-    command: [wget, -q, -Y, "off", -O, "-", "http://127.0.0.1:8019/livez"]
-- op: remove
-  path: /spec/template/spec/containers/0/readinessProbe/httpGet
+  path: /spec/template/spec/containers/0/readinessProbe/httpGet/scheme
+  value: HTTPS
 - op: add
-  path: /spec/template/spec/containers/0/readinessProbe/exec
-  value:
-    command: [wget, -q, -Y, "off", -O, "-", "http://127.0.0.1:8019/readyz/linearizable_read"]
-- op: remove
-  path: /spec/template/spec/containers/0/livenessProbe/httpGet
-- op: add
-  path: /spec/template/spec/containers/0/livenessProbe/exec
-  value:
-    command: [wget, -q, -Y, "off", -O, "-", "http://127.0.0.1:8019/livez"]
+  path: /spec/template/spec/containers/0/livenessProbe/httpGet/scheme
+  value: HTTPS
