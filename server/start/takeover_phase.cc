@@ -1,8 +1,8 @@
 #include "server/start/takeover_phase.h"
 
+#include <algorithm>
 #include <utility>
 
-#include <algorithm>
 #include "core/base/text.h"
 #include "server/process/system.h"
 #include "server/start/etcd_directory.h"
