@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 
+#include "core/etcd/renewal_window.h"
 #include "server/etcd/calls/etcd_calls.h"
 
 namespace anchor::etcd {
@@ -105,12 +106,15 @@ class Streams {
   // Fails all streams, or only those whose clients insist on a leader.
   void fail_all(const Status& status, bool only_if_leader_needed = false);
 
+  RenewalWindow::Room& room_for_renewals() { return room_for_renewals_; }
+
  private:
   friend class Stream;
 
   Calls& calls_;
   std::map<io::HttpTicket, Stream*> open_;
   std::map<Stream*, Instant> deadlines_;
+  RenewalWindow::Room room_for_renewals_;
   std::uint64_t checked_access_version_ = 0;
 };
 

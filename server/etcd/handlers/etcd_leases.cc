@@ -25,7 +25,8 @@ pb::LeaseResponse lease_response(Calls& calls, kv::LeaseId id, std::int64_t ttl)
 // Renews a lease for each message, and answers in the order of the messages.
 class KeepAliveStream final : public Stream {
  public:
-  using Stream::Stream;
+  KeepAliveStream(Streams& streams, const Call& call, bool needs_leader)
+      : Stream(streams, call, needs_leader), window_(streams.room_for_renewals()) {}
 
  private:
   struct Renewal {
@@ -36,7 +37,17 @@ class KeepAliveStream final : public Stream {
   void take(Decoded message) override {
     const auto* request = message_of<pb::LeaseId>(message);
     if (request == nullptr) return;
-    Renewal& renewal = renewals_.emplace_back(kv::lease_of_etcd_id(request->id()));
+    renewals_.emplace_back(kv::lease_of_etcd_id(request->id()));
+    ++unsent_;
+    send_waiting();
+  }
+
+  void send_waiting() {
+    while (unsent_ > 0 && !failed() && window_.enter())
+      send(renewals_[renewals_.size() - unsent_--]);
+  }
+
+  void send(Renewal& renewal) {
     // The deque keeps the renewal in its place until it has a TTL.
     calls_.backend().call(kv::LeaseQuery{renewal.id, true}, call_.caller,
                           [this, &renewal, alive = weak_from_this()](const Outcome& outcome) {
@@ -45,6 +56,7 @@ class KeepAliveStream final : public Stream {
   }
 
   void answered(Renewal& renewal, const Outcome& outcome) {
+    window_.leave();
     const auto* done = std::get_if<LeaseQueryDone>(&outcome);
     if (done == nullptr) {
       const kv::Denied* denied = denial_in(outcome);
@@ -52,6 +64,7 @@ class KeepAliveStream final : public Stream {
                                : fail(worth_repeating(calls_.status_of(call_, outcome)));
     }
     renewal.ttl = done->answer ? whole_seconds(done->answer->ttl) : 0;
+    send_waiting();
     wake();
   }
 
@@ -66,6 +79,8 @@ class KeepAliveStream final : public Stream {
   bool done() const override { return renewals_.empty(); }
 
   std::deque<Renewal> renewals_;
+  std::size_t unsent_ = 0;  // the last of `renewals_`
+  RenewalWindow window_;
 };
 
 // The leader names only the first keys of a lease. This server's own state has all.

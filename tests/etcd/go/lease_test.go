@@ -111,3 +111,26 @@ func TestLeaseKeepAlivesAreAllAnsweredBeforeStreamEnds(t *testing.T) {
 	_, err := stream.Recv()
 	equal(t, "end of the stream", err, io.EOF)
 }
+
+// Together, the streams send more renewals than may wait in a server.
+func TestLeaseKeepAlivesOfManyStreamsAreNotRefused(t *testing.T) {
+	const streamCount, renewals = 80, 200
+	c := follower(t)
+	request := &pb.LeaseKeepAliveRequest{ID: c.grant(600)}
+	var streams []pb.Lease_LeaseKeepAliveClient
+	for len(streams) < streamCount {
+		streams = append(streams, c.keepAliveStream())
+	}
+	for _, stream := range streams {
+		for i := 0; i < renewals; i++ {
+			check(t, stream.Send(request))
+		}
+	}
+	for _, stream := range streams {
+		for i := 0; i < renewals; i++ {
+			answer, err := stream.Recv()
+			check(t, err)
+			equal(t, "TTL", answer.TTL, int64(600))
+		}
+	}
+}
