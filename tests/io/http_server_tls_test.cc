@@ -68,6 +68,102 @@ TEST_F(HttpServerTls, ServesMoreHandshakesThanFitIntoOneTurn) {
   });
 }
 
+// The test turns the server's loop itself, and each turn has time for one connection.
+class HandshakeCrowd : public HttpServerTls {
+ protected:
+  static constexpr int kCrowd = 100;
+
+  struct Peer {
+    Peer(int its_socket, const TlsContext& context) : socket(its_socket), engine(context, "a") {}
+
+    // Sends what is to be sent, and takes what has arrived.
+    void exchange() {
+      const std::string output = std::exchange(engine.output(), {});
+      EXPECT_EQ(::write(socket, output.data(), output.size()), std::ssize(output));
+      char buffer[16 << 10];
+      const ssize_t size = ::read(socket, buffer, sizeof(buffer));
+      if (size <= 0) return;
+      EXPECT_TRUE(engine.receive({buffer, static_cast<std::size_t>(size)}, received));
+    }
+
+    int socket;
+    TlsEngine engine;
+    std::string received;
+  };
+
+  HandshakeCrowd() {
+    uv_loop_init(&loop_);
+    echo_.emplace(&loop_, HttpServerOptions{.turn_time = {}}).server.set_tls(tls_);
+  }
+  ~HandshakeCrowd() override {
+    echo_->server.close([] {});
+    uv_close(reinterpret_cast<uv_handle_t*>(&echo_->idle), nullptr);
+    uv_run(&loop_, UV_RUN_DEFAULT);
+    uv_loop_close(&loop_);
+    for (const Peer& peer : peers_) ::close(peer.socket);
+  }
+
+  // Begins a handshake as from a new address.
+  Peer& arrive(HttpPort port = HttpPort::kUsual) {
+    int sockets[2] = {-1, -1};
+    EXPECT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, sockets), 0);
+    Peer& peer = peers_.emplace_back(sockets[0], trust_);
+    echo_->server.adopt(sockets[1], peers_.size(), {.port = port});
+    echo_->server.set_client(peers_.size(), peers_.size());
+    peer.exchange();
+    return peer;
+  }
+  void let_crowd_arrive() {
+    for (int i = 0; i < kCrowd; ++i) arrive();
+    uv_run(&loop_, UV_RUN_NOWAIT);
+  }
+  void serve_until(Peer& peer, const std::function<bool()>& done) {
+    for (int turn = 0; turn < 10 * kCrowd && !done(); ++turn) {
+      uv_run(&loop_, UV_RUN_NOWAIT);
+      peer.exchange();
+    }
+    ASSERT_TRUE(done());
+  }
+  void shake_hands(Peer& peer) {
+    serve_until(peer, [&] { return peer.engine.established(); });
+  }
+  void ask(Peer& peer, const std::string& target) {
+    peer.engine.send(get(target));
+    serve_until(peer, [&] { return peer.received.ends_with("<" + target + ">"); });
+  }
+  std::ptrdiff_t answered_handshakes() {
+    for (Peer& peer : peers_) peer.exchange();
+    return std::ranges::count_if(peers_,
+                                 [](const Peer& peer) { return peer.engine.established(); });
+  }
+
+ private:
+  uv_loop_t loop_{};
+  std::optional<Echo> echo_;
+  std::list<Peer> peers_;
+};
+
+TEST_F(HandshakeCrowd, DoesNotHoldUpConnectedClient) {
+  Peer& connected = arrive();
+  shake_hands(connected);
+  ask(connected, "/before");
+  let_crowd_arrive();
+  ask(connected, "/beside");
+  EXPECT_LT(answered_handshakes(), kCrowd);
+}
+
+TEST_F(HandshakeCrowd, DoesNotHoldUpHandshakeOnMetricsPort) {
+  let_crowd_arrive();
+  shake_hands(arrive(HttpPort::kMetrics));
+  EXPECT_LT(answered_handshakes(), kCrowd);
+}
+
+TEST_F(HandshakeCrowd, PrecedesLaterHandshakeOnClientPort) {
+  let_crowd_arrive();
+  shake_hands(arrive());
+  EXPECT_EQ(answered_handshakes(), kCrowd + 1);
+}
+
 TEST_F(HttpServerTls, TellsPlainClientToUseTls) {
   run([](std::uint16_t port) {
     Client client(port);
