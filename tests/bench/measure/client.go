@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"net"
 	"sort"
 	"sync"
 	"sync/atomic"
@@ -42,6 +43,13 @@ func connectAs(user token, endpoints []string) (all []*clientv3.Client) {
 		all = append(all, c)
 	}
 	return all
+}
+
+func dialFrom(local net.IP) grpc.DialOption {
+	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: local}}
+	return grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
+		return dialer.DialContext(ctx, "tcp", address)
+	})
 }
 
 func disconnect(connections []*clientv3.Client) {

@@ -36,10 +36,18 @@ func (c *cluster) tell(words ...string) string {
 	return strings.TrimSpace(answer[len("ok"):])
 }
 
+// Starts the launcher, but no server. `words` are the program, and further options of the launcher.
+func (c *cluster) launch(size int, words []string) {
+	c.launcher = command(append([]string{filepath.Join(c.Build, "launcher"), c.Directory,
+		"--size", fmt.Sprint(size), "--prefix", "n", "--program"}, words...)...)
+	c.commands = must(c.launcher.StdinPipe())
+	c.answers = bufio.NewReader(must(c.launcher.StdoutPipe()))
+	check(c.launcher.Start())
+}
+
 // Starts a new cluster, and waits until it serves. anchor ignores the options.
 func (c *cluster) start(size int, etcdOptions ...string) {
-	words := []string{filepath.Join(c.Build, "launcher"), c.Directory,
-		"--size", fmt.Sprint(size), "--prefix", "n", "--program"}
+	var words []string
 	if c.System == "anchor" {
 		c.requirePrograms()
 		words = append(append(words, c.anchor(), "--"), c.anchorOptions()...)
@@ -48,10 +56,7 @@ func (c *cluster) start(size int, etcdOptions ...string) {
 			"--logger", "zap", "--log-level", "warn")
 		words = append(words, etcdOptions...)
 	}
-	c.launcher = command(words...)
-	c.commands = must(c.launcher.StdinPipe())
-	c.answers = bufio.NewReader(must(c.launcher.StdoutPipe()))
-	check(c.launcher.Start())
+	c.launch(size, words)
 	for len(c.servers) < size {
 		c.startServer(c.addServer(fmt.Sprint(len(c.servers) + 1)))
 	}
@@ -121,8 +126,8 @@ func (c *cluster) addServer(number string) *server {
 }
 
 // Starts the server with its earlier data, and does not wait.
-func (c *cluster) startServer(s *server) {
-	c.tell("start", s.number)
+func (c *cluster) startServer(s *server, options ...string) {
+	c.tell(append([]string{"start", s.number}, options...)...)
 	s.pid = must(strconv.Atoi(c.tell("pid", s.number)))
 }
 

@@ -80,6 +80,11 @@ func neighbours() measurement {
 			fmt.Sprintf("\n  %-20s%5d   %s", n.name, n.connections, n.description), " ")
 		names += "|" + n.name
 	}
+	help += "\n\nWithout --endpoints, so do these crowds, each on a new cluster without users:"
+	for _, crowd := range allCrowds() {
+		help += "\n\n" + crowd.name + crowd.description
+		names += "|" + crowd.name
+	}
 	return measurement{
 		help: help,
 		options: options{"systems": {"anchor,etcd", systemList}, "seconds": {"7", positive},
@@ -126,12 +131,21 @@ func compareNeighbours(r *run) {
 	if r.has("systems", "etcd") {
 		etcd = etcdTitle()
 	}
-	printColumns(neighboursTable(etcd), rows)
+	printColumns(neighboursTable(etcd), append(rows, compareCrowds(r, etcd)...))
 	printColumns(neighboursDetails, details)
-	r.note("Each neighbour stayed for %d s.", r.number("seconds"))
+	if selected != nil {
+		r.note("Each neighbour stayed for %d s.", r.number("seconds"))
+	}
 }
 
 func hostNeighbours(c *cluster) {
+	for _, crowd := range allCrowds() {
+		if contains(c.Operands, crowd.name) {
+			progress("%s: %s", c.System, crowd.name)
+			report(crowd.name, crowd.measure(c))
+			return
+		}
+	}
 	isOwn := c.has("endpoints", "")
 	if isOwn {
 		c.start(3)

@@ -1,0 +1,207 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"math/rand"
+	"net"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	pb "go.etcd.io/etcd/etcdserver/etcdserverpb"
+	"google.golang.org/grpc"
+)
+
+const (
+	fleetSize    = 3000
+	fleetTTL     = 20 * time.Second
+	fleetSilence = 3 * time.Second
+	fleetKey     = "configuration"
+)
+
+func fleetCrowd() crowd {
+	return crowd{name: "fleet", measure: measureFleet,
+		description: `
+  3,000 clients with TLS, each from its own address, watch a key and renew a lease of 20 s every
+  third of that time. A client changes servers after an error or 3 s of silence. The three
+  servers are restarted in turn; then the leader is killed; then the leader is frozen for 25 s.
+  The p99 is that of renewals, from when they are due. The goal is that no watch misses an
+  event, and no lease is lost: none expires, and none goes without a confirmed renewal for 20 s.`,
+		details: []line{
+			{"leases lost", "{lost}"},
+			{"watches that missed an event", "{missed}"},
+			{"slowest renewal, rolling restart", "{restart.max s}"},
+			{"slowest renewal, killed leader", "{kill.max s}"},
+			{"slowest renewal, frozen leader", "{freeze.max s}"},
+			{"changes of server", "{changes}"},
+			{"peak memory of a server", "{memory MiB}"},
+		}}
+}
+
+// One client of the fleet.
+type fleetClient struct {
+	cluster  tlsCluster
+	address  net.IP
+	renewals *tally
+
+	lease     int64
+	confirmed time.Time // when the last confirmed renewal was sent
+	lost      bool
+	changes   int
+
+	revision int64        // of the last event
+	version  atomic.Int64 // of the watched key; it stops at a missed or repeated event
+	broken   bool
+}
+
+// Grants a lease with a key, and returns the connection.
+func (f *fleetClient) register(ctx context.Context, s *server) *grpc.ClientConn {
+	connection := f.cluster.dial(s, f.address)
+	f.confirmed = time.Now()
+	f.lease = must(pb.NewLeaseClient(connection).
+		LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: int64(fleetTTL.Seconds())})).ID
+	must(pb.NewKVClient(connection).
+		Put(ctx, &pb.PutRequest{Key: []byte(fmt.Sprint("fleet/", f.address)), Lease: f.lease}))
+	return connection
+}
+
+// Uses one server after another until the context ends. The connection is to the server `at`.
+func (f *fleetClient) run(ctx context.Context, at int, connection *grpc.ClientConn) {
+	servers := f.cluster.servers
+	for f.use(ctx, connection); ctx.Err() == nil; f.changes++ {
+		time.Sleep(time.Duration(rand.Intn(200)) * time.Millisecond)
+		at = (at + 1) % len(servers)
+		f.use(ctx, f.cluster.dial(servers[at], f.address))
+	}
+	f.lost = f.lost || time.Since(f.confirmed) > fleetTTL
+}
+
+// Renews and watches until an error or silence, and closes the connection.
+func (f *fleetClient) use(parent context.Context, connection *grpc.ClientConn) {
+	defer connection.Close()
+	ctx, leave := context.WithCancel(parent)
+	defer inBackground(func() { f.watch(ctx, connection); leave() })()
+	defer leave()
+	silence := time.AfterFunc(fleetSilence, leave)
+	stream, err := pb.NewLeaseClient(connection).LeaseKeepAlive(ctx)
+	for silence.Stop() && err == nil {
+		due := f.confirmed.Add(fleetTTL / 3)
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(time.Until(due)):
+		}
+		silence.Reset(fleetSilence)
+		err = f.renew(stream, due)
+	}
+}
+
+func (f *fleetClient) renew(stream pb.Lease_LeaseKeepAliveClient, due time.Time) error {
+	sent := time.Now()
+	stream.Send(&pb.LeaseKeepAliveRequest{ID: f.lease}) // Recv reports the error
+	answer, err := stream.Recv()
+	if err == nil {
+		f.renewals.record("renewal", due, time.Now(), nil)
+		f.lost = f.lost || answer.TTL <= 0 || time.Since(f.confirmed) > fleetTTL
+		f.confirmed = sent
+	}
+	return err
+}
+
+func (f *fleetClient) watch(ctx context.Context, connection *grpc.ClientConn) {
+	stream, err := pb.NewWatchClient(connection).Watch(ctx)
+	if err != nil || stream.Send(createWatch(fleetKey, "", f.revision+1)) != nil {
+		return
+	}
+	for answer, err := stream.Recv(); err == nil && !answer.Canceled; answer, err = stream.Recv() {
+		for _, event := range answer.Events {
+			f.revision = event.Kv.ModRevision
+			f.broken = f.broken || !f.version.CompareAndSwap(event.Kv.Version-1, event.Kv.Version)
+		}
+	}
+}
+
+// Returns the names of the faults, and the times before, between and after them.
+func disturbFleet(c tlsCluster) (names []string, times []time.Time) {
+	begin := func(name string) {
+		progress("%s: fleet, %s", c.System, name)
+		names, times = append(names, name), append(times, time.Now())
+	}
+	begin("restart")
+	for _, s := range c.servers {
+		check(syscall.Kill(s.pid, syscall.SIGTERM))
+		c.tell("wait", s.number)
+		c.startServers(s)
+		time.Sleep(fleetSilence)
+	}
+	time.Sleep(fleetTTL / 3)
+
+	leader := c.leader()
+	begin("kill")
+	c.tell("kill", leader.number)
+	time.Sleep(fleetTTL / 3)
+	c.startServers(leader)
+	time.Sleep(fleetTTL / 3)
+
+	// When this leader wakes up, all leases have expired by its clock.
+	leader = c.leader()
+	begin("freeze")
+	check(syscall.Kill(leader.pid, syscall.SIGSTOP))
+	time.Sleep(fleetTTL + 5*time.Second)
+	check(syscall.Kill(leader.pid, syscall.SIGCONT))
+	time.Sleep(fleetTTL / 2)
+	return names, append(times, time.Now())
+}
+
+func measureFleet(plain *cluster) figures {
+	c, renewals := startWithTLS(plain), newTally("fleet")
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
+	defer cancel()
+	clients, ends := make([]*fleetClient, fleetSize), make([]func(), fleetSize)
+	forEach(fleetSize, 64, func(_, i int) {
+		clients[i] = &fleetClient{cluster: c, renewals: renewals, revision: 1,
+			address: net.IPv4(127, 1, byte(i/250), byte(1+i%250))}
+		at := i % len(c.servers)
+		connection := clients[i].register(ctx, c.servers[at])
+		ends[i] = inBackground(func() { clients[i].run(ctx, at, connection) })
+	})
+	stopWrites := every(5*time.Second,
+		func() { c.callAny("KV/Put", &pb.PutRequest{Key: []byte(fleetKey)}, &ignoredAnswer{}) })
+	faults, times := disturbFleet(c)
+	stopWrites()
+
+	var watched, registered pb.RangeResponse
+	c.callAny("KV/Range", &pb.RangeRequest{Key: []byte(fleetKey)}, &watched)
+	var lost, missed, changes int
+	poll(100*time.Millisecond, fleetTTL/2, func() bool {
+		missed = 0
+		for _, client := range clients {
+			missed += choose(client.version.Load() < watched.Kvs[0].Version, 1, 0)
+		}
+		return missed == 0
+	})
+	c.callAny("KV/Range",
+		&pb.RangeRequest{Key: []byte("fleet/"), RangeEnd: []byte("fleet0")}, &registered)
+	cancel()
+	alive := map[int64]bool{}
+	for _, key := range registered.Kvs {
+		alive[key.Lease] = true
+	}
+	for i, client := range clients {
+		ends[i]()
+		lost += choose(client.lost || !alive[client.lease], 1, 0)
+		changes += client.changes
+	}
+
+	f := renewals.latencies("renewal")
+	for i, name := range faults {
+		f.add(name+".", renewals.latenciesBetween("renewal", times[i], times[i+1]))
+	}
+	for _, s := range c.servers {
+		f.raise("memory", s.memory(peakResident))
+	}
+	f.addFailures(int64(lost), "leases are lost")
+	f.addFailures(int64(missed), "watches miss events")
+	return f.add("", figures{"lost": lost, "missed": missed, "changes": changes})
+}
