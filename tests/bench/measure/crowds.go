@@ -146,7 +146,10 @@ func measureRenewing(c *cluster) figures {
 			}
 			var err error
 			for answers := 0; answers < leasesEach && err == nil; answers++ {
-				_, err = stream.Recv()
+				var answer *pb.LeaseKeepAliveResponse
+				if answer, err = stream.Recv(); err == nil && answer.TTL <= 0 {
+					fail("lease %d was not renewed", answer.ID)
+				}
 			}
 			ends.count("stream", err)
 		})
