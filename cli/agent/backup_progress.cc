@@ -1,6 +1,7 @@
 #include "cli/agent/backup_progress.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "cli/backup/backup_replay.h"
@@ -19,6 +20,22 @@ constexpr std::uint64_t kWaitingBytes = 48 << 20;
 // last snapshot. That bounds both the time of a restore and the space that snapshots add.
 constexpr std::uint64_t kLogBytesLeast = 256 << 20;
 constexpr std::uint64_t kLogPerSnapshot = 4;
+
+// Returns the cluster's time of the last writes in the backup; nullopt if they have none. The names
+// of objects have an agent's time instead, which may be as wrong as this one's.
+std::optional<std::uint64_t> last_logged_ms(const AgentState& agent, const Catalog& catalog) {
+  // Only the first write of each second is dated.
+  constexpr std::size_t kMostSegments = 32;
+  for (const SegmentObject& segment :
+       catalog.segments | std::views::reverse | std::views::take(kMostSegments)) {
+    const auto entries = read_segment(agent.archive, catalog.cluster_id, segment);
+    if (!entries) break;
+    for (const auto& each : *entries | std::views::reverse) {
+      if (const std::uint64_t time_ms = logged_ms_of(each.entry); time_ms != 0) return time_ms;
+    }
+  }
+  return std::nullopt;
+}
 
 }  // namespace
 
@@ -54,6 +71,8 @@ Progress::Progress(AgentState& agent, const Catalog& catalog,
     needs_old_key_ = needs_old_key_ || segment.suffix != agent.archive.suffix();
   }
   if (read_.time_ms > 0) resumed_ms_ = read_.time_ms;
+  if (agent.options.retention.window)
+    resumed_ms_ = last_logged_ms(agent, catalog).value_or(resumed_ms_);
   if (!last_mark) run_first_ = stored_index_ + 1;
   gap_from_ = stored_index_ == 0 ? 1 : 0;
   if (stored_index_ > 0) {

@@ -6,7 +6,7 @@
 #include <ranges>
 #include <utility>
 
-#include "cli/backup/timeline.h"
+#include "cli/backup/backup_timeline.h"
 #include "cli/backup/typed_time.h"
 #include "core/base/text.h"
 #include "core/raft/types/successor.h"

@@ -1,11 +1,11 @@
 #include "cli/backup/catalog.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <sstream>
 
-#include <map>
-#include "cli/backup/timeline.h"
+#include "cli/backup/backup_timeline.h"
 #include "core/base/crc32c.h"
 #include "core/base/text.h"
 

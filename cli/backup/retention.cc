@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <map>
 #include <ranges>
+#include <tuple>
 #include <utility>
 
-#include <tuple>
 #include "core/base/arithmetic.h"
 #include "core/base/text.h"
 
@@ -32,14 +32,18 @@ std::uint64_t in_ms(Duration duration) {
 // Returns the snapshot's time as the present clock would have given it, so that no recorded jump
 // adds to its age. A jump may be recorded late or not at all, so the time never moves back beyond
 // that of the name.
-std::uint64_t adjusted_ms(const Catalog& catalog, const SnapshotObject& snapshot) {
+std::uint64_t adjusted_ms(const Catalog& catalog, const SnapshotObject& snapshot,
+                          std::uint64_t now_ms) {
   std::uint64_t time_ms = snapshot.time_ms;
+  std::uint64_t result_ms = time_ms;
   for (const JumpObject& object : catalog.jumps) {
     if (object.snapshot < snapshot.index) continue;
     const std::uint64_t age_ms = minus_or_zero(object.jump.from_ms, time_ms);
     time_ms = std::max(snapshot.time_ms, minus_or_zero(object.jump.to_ms, age_ms));
+    // If the last jumps lead into the future, they were undone unseen, for example by a reboot.
+    if (object.jump.to_ms <= now_ms + kClocksDifferMs) result_ms = time_ms;
   }
-  return time_ms;
+  return result_ms;
 }
 
 // Returns the snapshots at which the log could begin. Leaves out those that seem older than an
@@ -50,7 +54,7 @@ std::vector<SnapshotObject> before_window(const Catalog& catalog, Duration windo
   std::vector<SnapshotObject> old;
   std::uint64_t latest_ms = 0;
   for (const SnapshotObject& snapshot : catalog.snapshots) {
-    const std::uint64_t time_ms = adjusted_ms(catalog, snapshot);
+    const std::uint64_t time_ms = adjusted_ms(catalog, snapshot, now_ms);
     if (time_ms < latest_ms || time_ms > now_ms + kClocksDifferMs) continue;
     latest_ms = time_ms;
     if (snapshot.layout < catalog.snapshots.back().layout) continue;
@@ -151,7 +155,7 @@ std::vector<SnapshotObject> choose_kept(
   std::vector<SnapshotObject> kept;
   for (const SnapshotObject& snapshot : catalog.snapshots) {
     if (snapshot.index >= base->index) break;
-    const std::uint64_t time_ms = adjusted_ms(catalog, snapshot);
+    const std::uint64_t time_ms = adjusted_ms(catalog, snapshot, now_ms);
     const auto setbacks = std::ranges::count_if(catalog.jumps, [&](const JumpObject& object) {
       return object.snapshot < snapshot.index && object.jump.to_ms < object.jump.from_ms;
     });
@@ -176,7 +180,8 @@ std::uint64_t next_expiry_ms(const Catalog& catalog, const Retention& retention,
   std::uint64_t next_ms = UINT64_MAX;
   if (!retention.window) return next_ms;
   for (const SnapshotObject& snapshot : catalog.snapshots) {
-    const std::uint64_t leaves_ms = adjusted_ms(catalog, snapshot) + in_ms(*retention.window);
+    const std::uint64_t leaves_ms =
+        adjusted_ms(catalog, snapshot, now_ms) + in_ms(*retention.window);
     if (leaves_ms > now_ms) next_ms = std::min(next_ms, leaves_ms);
   }
   return next_ms;

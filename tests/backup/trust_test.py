@@ -118,6 +118,13 @@ class Clocks(BackupCase):
         self.shift(86400)
         self.agent.start()
         self.store_snapshots()
+        # The newest objects now have wrong names, and no write tells the next agent the time.
+        self.agent.catch_up()
+        self.agent.kill()
+        self.agent.start()
+        eventually(lambda: self.agent.metric("working") == 1)
+        time.sleep(0.5)
+        self.store_snapshots()
 
     def test_age_grows_steadily_across_jumps(self):
         self.begin()

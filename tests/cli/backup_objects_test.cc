@@ -346,6 +346,14 @@ TEST_F(BackupObjects, RecordedJumpsLetNothingExpireSooner) {
   EXPECT_TRUE(store().list(catalog().path(kClockFolder), {}).value().empty());
 }
 
+TEST_F(BackupObjects, JumpThatRebootHasUndoneKeepsNothingLonger) {
+  for (std::uint64_t hour = 1; hour <= 80; ++hour) add_hour(hour);
+  const std::uint64_t newest = snapshot_indexes().back();
+  touch(JumpObject{1, newest, {80 * kHourMs, 1000 * kDayMs}}.name());
+  expire("24h,7d", 20 * kDayMs);
+  EXPECT_EQ(snapshot_indexes(), std::vector{newest});
+}
+
 // The agent and the leader share a clock. Each write puts its own Unix time into the key "a".
 class BackupClocks : public BackupObjects {
  protected:

@@ -1,4 +1,4 @@
-#include "cli/backup/timeline.h"
+#include "cli/backup/backup_timeline.h"
 
 #include <algorithm>
 
@@ -21,11 +21,11 @@ Timeline::Timeline(const Catalog& catalog) : recorded_(catalog.jumps) {
   for (const SnapshotObject& snapshot : catalog.snapshots)
     marks_.push_back({snapshot.index, snapshot.time_ms, snapshot.reached().time_ms});
   std::ranges::stable_sort(marks_, {}, &Mark::index);
-  // A claim counts only if it was written after all other objects.
+  // A claim counts only if it was written after all other objects, and its log includes them.
   const ClaimObject claim = catalog.claim.value_or(ClaimObject());
-  if (claim.time_ms > 0 && claim.last >= last && !catalog.snapshots.empty() &&
-      claim.snapshot >= catalog.snapshots.back().index)
-    marks_.push_back({std::max(claim.last, claim.snapshot), claim.time_ms, claim.time_ms, true});
+  if (claim.time_ms > 0 && claim.last >= std::max(last, claim.snapshot) &&
+      !catalog.snapshots.empty() && claim.snapshot >= catalog.snapshots.back().index)
+    marks_.push_back({claim.last, claim.time_ms, claim.time_ms, true});
 }
 
 std::uint64_t Timeline::index_at(std::uint64_t time_ms) const {
