@@ -17,7 +17,12 @@ DEPLOY = ROOT / "server/deploy"
 S3 = {"target": "s3", "s3": {"url": "s3://bucket/anchor"}}
 MONITORING = dict.fromkeys(("annotations", "serviceMonitor", "rules", "dashboard"), True)
 EVERYTHING = {
-    "tls": {"enabled": True, "secretPerPod": True, "issuerRef": {"name": "ca"}},
+    "tls": {
+        "enabled": True,
+        "secretPerPod": True,
+        "issuerRef": {"name": "ca"},
+        "probeOnLoopback": True,
+    },
     "backup": {"target": "volume"},
     "monitoring": MONITORING | {"tokenSecretName": "token", "labels": {"release": "prometheus"}},
 }
@@ -243,8 +248,8 @@ class Objects(unittest.TestCase):
             ["--listen-metrics-urls=http://127.0.0.1:8019,http://0.0.0.0:2381"],
         )
 
-    def test_probes_can_ask_the_client_port(self):
-        objects = render({"tls": {"enabled": True, "probeClientPort": True}})
+    def test_probes_ask_the_client_port_by_default(self):
+        objects = render({"tls": {"enabled": True}})
         self.assertEqual([each["scheme"] for each in find(objects, "httpGet")], ["HTTPS"] * 3)
         self.assertNotIn("listen-metrics-urls", json.dumps(objects))
 

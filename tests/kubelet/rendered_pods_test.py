@@ -137,7 +137,12 @@ class CertManager(unittest.TestCase):
         variables = dict.fromkeys(("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"), "test")
         variables["AWS_CA_BUNDLE"] = "/etc/s3/ca.crt"
         values = {
-            "tls": {"enabled": True, "secretPerPod": True, "issuerRef": {"name": "ca"}},
+            "tls": {
+                "enabled": True,
+                "secretPerPod": True,
+                "issuerRef": {"name": "ca"},
+                "probeOnLoopback": True,
+            },
             "extraArgs": ["--tls-client-auth=require"],
             "extraEnv": [{"name": "ANCHOR_LISTEN_METRICS_URLS", "value": "https://0.0.0.0:2381"}],
             "extraVolumes": [{"name": "root", "secret": {"secretName": "root"}}],

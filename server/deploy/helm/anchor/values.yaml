@@ -50,8 +50,8 @@ tls:
   secretPerPod: false
   # With secretPerPod: has cert-manager create these Secrets. For example {name: ca, kind: Issuer}.
   issuerRef: {}
-  # For an image without wget: probes ask the client port, and wait behind clients' handshakes.
-  probeClientPort: false
+  # Probes use a port of their own, and never wait behind clients' handshakes. The image needs wget.
+  probeOnLoopback: false
   # Also accepts plain connections, while a running cluster changes to TLS.
   transition: false
 

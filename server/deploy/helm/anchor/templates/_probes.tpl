@@ -3,7 +3,7 @@ The URL of the probes' own port; empty if they ask the client port. With TLS, th
 behind clients' handshakes. The port is on loopback, because it serves /metrics to anyone.
 */}}
 {{- define "anchor.probeUrl" -}}
-{{ if and .Values.tls.enabled (not .Values.tls.probeClientPort) }}http://127.0.0.1:8019{{ end }}
+{{ if and .Values.tls.enabled .Values.tls.probeOnLoopback }}http://127.0.0.1:8019{{ end }}
 {{- end }}
 
 {{/* Takes a list of the root context, and /livez or /readyz. */}}
