@@ -55,11 +55,21 @@ std::string canonical_host(const std::string& host) {
 }
 
 // etcd does not look up "localhost".
-Result<IpAddresses> compared_hosts(const std::string& host) {
+Result<IpAddresses> compared_hosts(const std::string& host, const NameCache::LookUp& look_up) {
   if (host == "localhost" || host.contains(':')) return IpAddresses{canonical_host(host)};
-  auto found = look_up_host(host);
+  auto found = look_up(host);
   if (!found) return std::unexpected(found.error().prefixed("cannot resolve " + host + ": "));
   return found;
+}
+
+Result<bool> hosts_resolve_alike(const HostPort& a, const HostPort& b,
+                                 const NameCache::LookUp& look_up) {
+  if (a.port != b.port) return false;
+  if (canonical_host(a.host) == canonical_host(b.host)) return true;
+  const auto first = compared_hosts(a.host, look_up);
+  const auto second = compared_hosts(b.host, look_up);
+  if (!first || !second) return std::unexpected((first ? second : first).error());
+  return std::ranges::find_first_of(*first, *second) != first->end();
 }
 
 }  // namespace
@@ -136,13 +146,17 @@ bool same_address(std::string_view a, std::string_view b) {
 }
 
 Result<bool> resolve_alike(const Url& a, const Url& b) {
-  if (a.tls != b.tls || a.address.port != b.address.port || a.socket_path != b.socket_path)
-    return false;
-  if (a.address == b.address) return true;
-  const auto first = compared_hosts(a.address.host);
-  const auto second = first ? compared_hosts(b.address.host) : first;
-  if (!second) return std::unexpected(second.error());
-  return std::ranges::find_first_of(*first, *second) != first->end();
+  if (a.tls != b.tls || a.socket_path != b.socket_path) return false;
+  return hosts_resolve_alike(a.address, b.address, look_up_host);
+}
+
+bool resolve_alike(std::string_view a, std::string_view b, NameCache& names) {
+  const auto look_up = [&names](const std::string& host) {
+    return names.find(host, /*in_a_hurry=*/true).value_or(IpAddresses());
+  };
+  const auto first = parse_host_port(a);
+  const auto second = parse_host_port(b);
+  return first && second && hosts_resolve_alike(*first, *second, look_up).value_or(false);
 }
 
 }  // namespace anchor::io

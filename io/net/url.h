@@ -10,6 +10,8 @@
 
 namespace anchor::io {
 
+class NameCache;
+
 // An address as etcd writes it: "http://host:port" or "https://host:port", or a Unix socket,
 // "unix://path" or "unixs://path". The port may be zero. It is zero for a socket, unless that
 // is a peer's and its path has the form HOST:PORT: as in etcd, only those are dialled.
@@ -42,5 +44,7 @@ bool same_address(std::string_view a, std::string_view b);
 // Returns whether two URLs have the same scheme and port, and their hosts have a common IP address.
 // Blocks while it looks up names.
 Result<bool> resolve_alike(const Url& a, const Url& b);
+// Does the same for two texts HOST:PORT, but returns false while a name is being looked up.
+bool resolve_alike(std::string_view a, std::string_view b, NameCache& names);
 
 }  // namespace anchor::io

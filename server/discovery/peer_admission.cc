@@ -57,13 +57,15 @@ Result<void> check_addresses(const raft::AdminRequest& request) {
   return sound ? check(*add) : sound;
 }
 
-// Spells the request's IP address as the operator did who added the server. Raft compares texts.
-void use_recorded_spelling(raft::AddServer& request, const raft::Configuration& configuration) {
+// Spells the request's address as the operator did who added the server, since Raft compares texts.
+// A joiner whose name is not resolved yet is refused, and asks again.
+void use_recorded_spelling(raft::AddServer& request, const raft::Configuration& configuration,
+                           io::NameCache& names) {
   if (!request.only_if_added ||
       std::ranges::count(configuration.members, request.address, &raft::Member::address) > 0)
     return;
   for (const raft::Member& member : configuration.members) {
-    if (io::same_address(member.address, request.address)) request.address = member.address;
+    if (io::resolve_alike(member.address, request.address, names)) request.address = member.address;
   }
 }
 
@@ -341,7 +343,7 @@ void PeerAdmission::take_join(JoinRequest request, std::function<void(JoinReply)
   if (node_->removed()) return not_now("was removed from its cluster");
   if (auto* add = std::get_if<raft::AddServer>(&request.request);
       add != nullptr && options_.as_etcd)
-    use_recorded_spelling(*add, state.configuration());
+    use_recorded_spelling(*add, state.configuration(), names_);
   node_->submit(std::move(request.request), Caller::server(),
                 [this, cluster_id = state.cluster_id,
                  answered = std::move(answered)](const Outcome& outcome) {

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/discovery/joining.h"
+#include "io/net/name_cache.h"
 #include "io/peer/peer_transport.h"
 #include "server/node/node.h"
 #include "server/options/options.h"
@@ -112,6 +113,7 @@ class PeerAdmission final : public io::PeerTransportHandler {
   const Handlers handlers_;
   Node* node_ = nullptr;
   LogLimit strangers_;
+  io::NameCache names_{10s};
   bool saw_unrecorded_ = false;
   Joined reported_;
   std::optional<DuplicateSeen> duplicate_;

@@ -67,7 +67,7 @@ start 2 '[fd00::2]'
 await_writes 1 2
 add 3 '[fe80:0::3%25lo]'
 add 4 four.test
-members+=',m3=http://[fe80::3%25lo]:9003,m4=http://four.test:9004'
+members+=',m3=http://[fe80::3%25lo]:9003,m4=http://[fd00::4]:9004'
 start 3 '[fe80::3%25lo]' --initial-cluster-state existing \
   --listen-peer-urls 'http://[fe80::3%25lo]:9003'
 start 4 '[fd00::4]' --initial-cluster-state existing
