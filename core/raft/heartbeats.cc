@@ -68,7 +68,7 @@ Duration timeout_to_tell(const State& state, const Progress& progress) {
 bool ping_if_due(State& state) {
   const Duration interval = state.options.ping_interval;
   const auto due = state.measurements.ping_due();
-  state.wall_clocks.follow(state.self.id, state.log.configuration());
+  state.wall_clocks.follow(state.self.id, state.log.configuration(), state.now);
   if (interval == Duration()) return false;
   const bool needs_time = state.wall_clocks.take_question_due(state.now);
   if (due && state.now < *due) {

@@ -121,7 +121,7 @@ class Raft {
   // `offset` is the Unix time of this server's wall clock, minus the Instant.
   void set_wall_clock(Duration offset) {
     state_.wall_clocks.set_own(offset);
-    state_.wall_clocks.follow(state_.self.id, state_.log.configuration());
+    state_.wall_clocks.follow(state_.self.id, state_.log.configuration(), state_.now);
   }
   void set_no_majority(bool none) { state_.trust.set_no_majority(none); }
   void set_extra_log_bytes(std::uint64_t bytes) { state_.snapshots.set_extra_log_bytes(bytes); }

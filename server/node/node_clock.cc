@@ -80,6 +80,7 @@ std::optional<monitor::Warning> NodeClock::warning() const {
   if (!own || !reading || !raft_.leader()) return std::nullopt;
   if (reading->agreed) return clock_warning(*own - reading->offset, "the majority's");
   for (const auto& [id, clock] : clocks().of_others()) {
+    if (!clock.counts_until) continue;
     if (auto found = clock_warning(*own - clock.offset,
                                    id.name() + "'s, and no majority agrees on the time"))
       return found;

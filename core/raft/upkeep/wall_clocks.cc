@@ -14,20 +14,27 @@ bool clocks_agree(const WallClocks::Clock& a, const WallClocks::Clock& b) {
 }  // namespace
 
 void WallClocks::set_own(Duration offset) {
-  jumped_ |= own_ && !clocks_agree({*own_}, {offset});
+  if (own_ && !clocks_agree({*own_}, {offset})) questions_left_ = std::max(questions_left_, 1);
   own_ = offset;
   changed_ = true;
 }
 
 void WallClocks::add(const ServerId& id, Duration time, Instant asked, Instant now) {
+  constexpr Duration kRecent = 10s;
   constexpr Duration kLatestTime = std::chrono::years(10'000);
   if (time <= Duration() || time > kLatestTime || asked > now || asked < now - kTolerance) return;
   const Duration error = (now - asked) / 2;
-  others_[id] = {time + error - now.time_since_epoch(), error};
+  others_[id] = {time + error - now.time_since_epoch(), error, now + kRecent};
   changed_ = true;
 }
 
-void WallClocks::follow(const ServerId& self, const SharedConfiguration& configuration) {
+void WallClocks::follow(const ServerId& self, const SharedConfiguration& configuration,
+                        Instant now) {
+  for (auto& [id, clock] : others_) {
+    if (!clock.counts_until || now < *clock.counts_until) continue;
+    clock.counts_until.reset();
+    changed_ = true;
+  }
   if (!own_ || (!changed_ && configuration == configuration_)) return;
   changed_ = false;
   self_ = self;
@@ -35,17 +42,15 @@ void WallClocks::follow(const ServerId& self, const SharedConfiguration& configu
   std::erase_if(others_, [&](const auto& each) {
     return !configuration || !configuration->is_voter(each.first);
   });
+  const bool had_agreed = reading_ && reading_->agreed;
   reading_ = reading_with(*own_);
+  if (reading_->agreed && !had_agreed) questions_left_ = 0;
 }
 
 bool WallClocks::take_question_due(Instant now) {
   constexpr Duration kPause = 100ms;
-  if (now < next_question_ || !reading_ || (reading_->agreed && !jumped_)) return false;
-  // Clocks that are known to disagree are left to the regular pings.
-  const auto is_known = [&](const ServerId& id) { return id == self_ || others_.contains(id); };
-  if (!jumped_ && (!configuration_ || std::ranges::all_of(configuration_->voters, is_known)))
-    return false;
-  jumped_ = false;
+  if (questions_left_ == 0 || !own_ || now < next_question_) return false;
+  --questions_left_;
   next_question_ = now + kPause;
   return true;
 }
@@ -55,7 +60,8 @@ WallClocks::Reading WallClocks::reading_with(Duration own) const {
   const auto clock_of = [&](const ServerId& id) -> std::optional<Clock> {
     if (id == self_) return Clock{own};
     const auto found = others_.find(id);
-    return found == others_.end() ? std::nullopt : std::optional(found->second);
+    if (found == others_.end() || !found->second.counts_until) return std::nullopt;
+    return found->second;
   };
   Reading reading{own};
   const Duration reached = quorum_value(*configuration_, [&](const ServerId& id) {

@@ -12,7 +12,7 @@ namespace anchor::raft {
 // and ends logins; consensus, leases and locks do not depend on it.
 //
 // A clock is kept as its offset: its Unix time minus this server's Instant. So what is known about
-// the other clocks stays true when this server's wall clock jumps, and while they do not answer.
+// the other clocks stays true when this server's wall clock jumps.
 class WallClocks {
  public:
   // Clocks agree if they differ by at most this time, beyond the errors of their measurements.
@@ -21,6 +21,9 @@ class WallClocks {
   struct Clock {
     Duration offset{};
     Duration error{};
+    // From then on it counts for no quorum, because this server's own timers may have stood still
+    // meanwhile. Nullopt after that time, and for the own clock.
+    std::optional<Instant> counts_until{};
   };
   struct Reading {
     // This server's own clock if a quorum agrees with it, or else another one with a quorum. If
@@ -36,9 +39,9 @@ class WallClocks {
   // Takes the Unix time that a voter has read between `asked` and `now`.
   void add(const ServerId& id, Duration time, Instant asked, Instant now);
   // Updates reading(), if a clock or the configuration has changed.
-  void follow(const ServerId& self, const SharedConfiguration& configuration);
-  // Returns whether to ask the voters now, before the next regular pings: this server has no
-  // quorum's time yet, or its clock has jumped, as the others may have too.
+  void follow(const ServerId& self, const SharedConfiguration& configuration, Instant now);
+  // Returns whether to ask the voters now, before the next regular pings: this server has just
+  // started, or its clock has jumped, as the others may have too.
   bool take_question_due(Instant now);
 
   // These two return nullopt before set_own().
@@ -57,7 +60,8 @@ class WallClocks {
   std::map<ServerId, Clock> others_;
   std::optional<Reading> reading_;
   bool changed_ = false;
-  bool jumped_ = false;
+  // They are limited, since older voters never answer, and frequent pings distort Measurements.
+  int questions_left_ = 15;
   Instant next_question_{};
 };
 

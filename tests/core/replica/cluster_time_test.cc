@@ -84,5 +84,24 @@ TEST(ClusterTime, NoTimeIsReachedAfterStartUntilOthersAnswerPromptly) {
   EXPECT_TRUE(is_right(reading_of(server).reached.value()));
 }
 
+TEST(ClusterTime, SilentVoterStopsCounting) {
+  Servers servers = with_clocks({kRight, 2 * kRight, kRight});
+  EXPECT_TRUE(reading_of(servers[1]).agreed);
+  servers.cut_off(3);
+  servers[1].wait(11s);
+  servers.settle();
+  EXPECT_FALSE(reading_of(servers[1]).agreed);
+  EXPECT_TRUE(is_right(reading_of(servers[1]).offset));
+}
+
+TEST(ClusterTime, QuestionsEndIfVotersNeverAnswer) {
+  raft::WallClocks clocks;
+  clocks.set_own(kRight);
+  int questions = 0;
+  for (Instant now; now < Instant(60s); now += 50ms)
+    questions += clocks.take_question_due(now) ? 1 : 0;
+  EXPECT_EQ(questions, 15);
+}
+
 }  // namespace
 }  // namespace anchor::cluster_time_test
