@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <bit>
 #include <cstring>
-
 #include <functional>
+
 #include "core/base/random.h"
 
 namespace anchor {

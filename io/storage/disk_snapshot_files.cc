@@ -8,10 +8,10 @@
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
+#include <memory>
 #include <system_error>
 #include <utility>
 
-#include <memory>
 #include "core/base/assert.h"
 #include "core/storage/snapshot_directory.h"
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <future>
+#include <list>
 #include <map>
 #include <optional>
 #include <span>
@@ -11,7 +12,6 @@
 #include <string_view>
 #include <vector>
 
-#include <list>
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 #include "core/raft/types/raft_types.h"

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <functional>
 #include <future>
+#include <ranges>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include <ranges>
 #include "core/codec/format_versions.h"
 #include "core/storage/hard_state_file.h"
 

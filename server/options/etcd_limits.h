@@ -2,8 +2,8 @@
 
 #include <cstddef>
 #include <cstdint>
-
 #include <optional>
+
 #include "core/base/time.h"
 #include "core/kv/commands/transaction.h"
 #include "core/kv/types/limits.h"

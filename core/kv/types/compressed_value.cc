@@ -3,9 +3,9 @@
 #include <zstd.h>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
-#include <functional>
 #include "core/base/crc32c.h"
 #include "core/kv/types/limits.h"
 

@@ -7,8 +7,8 @@
 #include <memory>
 #include <span>
 #include <string_view>
-
 #include <vector>
+
 #include "core/base/bytes.h"
 #include "core/base/hash.h"
 
