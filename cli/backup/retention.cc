@@ -40,8 +40,12 @@ std::uint64_t adjusted_ms(const Catalog& catalog, const SnapshotObject& snapshot
     if (object.snapshot < snapshot.index) continue;
     const std::uint64_t age_ms = minus_or_zero(object.jump.from_ms, time_ms);
     time_ms = std::max(snapshot.time_ms, minus_or_zero(object.jump.to_ms, age_ms));
-    // If the last jumps lead into the future, they were undone unseen, for example by a reboot.
-    if (object.jump.to_ms <= now_ms + kClocksDifferMs) result_ms = time_ms;
+    // A reboot may undo the last jumps unseen. A later snapshot must show that, as `now_ms` may
+    // lag.
+    const SnapshotObject& newest = catalog.snapshots.back();
+    const bool is_undone = newest.index > object.snapshot &&
+                           object.jump.to_ms > std::max(now_ms, newest.time_ms) + kClocksDifferMs;
+    if (!is_undone) result_ms = time_ms;
   }
   return result_ms;
 }

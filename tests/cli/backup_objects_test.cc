@@ -348,10 +348,13 @@ TEST_F(BackupObjects, RecordedJumpsLetNothingExpireSooner) {
 
 TEST_F(BackupObjects, JumpThatRebootHasUndoneKeepsNothingLonger) {
   for (std::uint64_t hour = 1; hour <= 80; ++hour) add_hour(hour);
-  const std::uint64_t newest = snapshot_indexes().back();
-  touch(JumpObject{1, newest, {80 * kHourMs, 1000 * kDayMs}}.name());
+  const std::vector<std::uint64_t> all = snapshot_indexes();
+  touch(JumpObject{1, all.back(), {80 * kHourMs, 1000 * kDayMs}}.name());
   expire("24h,7d", 20 * kDayMs);
-  EXPECT_EQ(snapshot_indexes(), std::vector{newest});
+  EXPECT_EQ(snapshot_indexes(), all);
+  touch(SnapshotObject{799, 799, 81 * kHourMs, ".zst"}.name());
+  expire("24h,7d", 20 * kDayMs);
+  EXPECT_EQ(snapshot_indexes(), std::vector<std::uint64_t>{799});
 }
 
 // The agent and the leader share a clock. Each write puts its own Unix time into the key "a".
