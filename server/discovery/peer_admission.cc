@@ -65,6 +65,7 @@ void use_recorded_spelling(raft::AddServer& request, const raft::Configuration& 
       std::ranges::count(configuration.members, request.address, &raft::Member::address) > 0)
     return;
   for (const raft::Member& member : configuration.members) {
+    if (!member.is_unnamed() && member.id != request.id) continue;
     if (io::resolve_alike(member.address, request.address, names)) request.address = member.address;
   }
 }
