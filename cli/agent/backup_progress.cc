@@ -29,7 +29,10 @@ std::optional<std::uint64_t> last_logged_ms(const AgentState& agent, const Catal
   for (const SegmentObject& segment :
        catalog.segments | std::views::reverse | std::views::take(kMostSegments)) {
     const auto entries = read_segment(agent.archive, catalog.cluster_id, segment);
-    if (!entries) return 0;  // so nothing expires before the next write
+    // Nothing expires before the next write then. But objects with damage or a retired key must
+    // expire even if the cluster is idle.
+    if (!entries && entries.error().kind == Error::Kind::kUnreachable) return 0;
+    if (!entries) break;
     for (const auto& each : *entries | std::views::reverse) {
       if (const std::uint64_t time_ms = logged_ms_of(each.entry); time_ms != 0) return time_ms;
     }
