@@ -1,7 +1,6 @@
 #include "cli/agent/backup_progress.h"
 
 #include <algorithm>
-#include <ranges>
 #include <utility>
 
 #include "cli/backup/backup_replay.h"
@@ -21,25 +20,6 @@ constexpr std::uint64_t kWaitingBytes = 48 << 20;
 constexpr std::uint64_t kLogBytesLeast = 256 << 20;
 constexpr std::uint64_t kLogPerSnapshot = 4;
 
-// Returns the cluster's time of the last writes in the backup; nullopt if they have none. The names
-// of objects have an agent's time instead, which may be as wrong as this one's.
-std::optional<std::uint64_t> last_logged_ms(const AgentState& agent, const Catalog& catalog) {
-  // Only the first write of each second is dated.
-  constexpr std::size_t kMostSegments = 32;
-  for (const SegmentObject& segment :
-       catalog.segments | std::views::reverse | std::views::take(kMostSegments)) {
-    const auto entries = read_segment(agent.archive, catalog.cluster_id, segment);
-    // Nothing expires before the next write then. But objects with damage or a retired key must
-    // expire even if the cluster is idle.
-    if (!entries && entries.error().kind == Error::Kind::kUnreachable) return 0;
-    if (!entries) break;
-    for (const auto& each : *entries | std::views::reverse) {
-      if (const std::uint64_t time_ms = logged_ms_of(each.entry); time_ms != 0) return time_ms;
-    }
-  }
-  return std::nullopt;
-}
-
 }  // namespace
 
 Result<std::optional<std::string>> last_mark_of(AgentState& agent, const Catalog& catalog) {
@@ -57,10 +37,9 @@ Progress::Progress(AgentState& agent, const Catalog& catalog,
     : agent_(agent), last_mark_(last_mark.value_or("")), layout_(layout) {
   stored_index_ = catalog.expired_index;
   run_first_ = stored_index_ + 1;
-  const std::uint64_t now_ms = resumed_ms_ = agent.clock.now_ms();
+  const std::uint64_t now_ms = agent.clock.now_ms();
   if (!catalog.snapshots.empty()) {
     snapshot_ = catalog.snapshots.back();
-    resumed_ms_ = snapshot_->time_ms;
     snapshot_due_ = BootClock::now() + agent.options.snapshot_every -
                     std::chrono::milliseconds(minus_or_zero(now_ms, snapshot_->time_ms));
   }
@@ -73,9 +52,6 @@ Progress::Progress(AgentState& agent, const Catalog& catalog,
     bytes_since_snapshot_ += segment.size_bytes;
     needs_old_key_ = needs_old_key_ || segment.suffix != agent.archive.suffix();
   }
-  if (read_.time_ms > 0) resumed_ms_ = read_.time_ms;
-  if (agent.options.retention.window)
-    resumed_ms_ = last_logged_ms(agent, catalog).value_or(resumed_ms_);
   if (!last_mark) run_first_ = stored_index_ + 1;
   gap_from_ = stored_index_ == 0 ? 1 : 0;
   if (stored_index_ > 0) {
@@ -116,11 +92,7 @@ bool Progress::wait_for_room(const std::stop_token& stop) {
 void Progress::add(const Excerpt& excerpt) {
   const std::lock_guard lock(mutex_);
   has_read_ = true;
-  is_dated_ = excerpt.is_dated;
-  if (excerpt.logged_ms > 0) {
-    logged_ms_ = excerpt.logged_ms;
-    logged_at_ = BootClock::now();
-  }
+  follow_time(excerpt);
   if (std::exchange(layout_, excerpt.layout) != excerpt.layout) close_segment();
   if (excerpt.entry_count > 0) {
     last_mark_ = excerpt.last_mark;
@@ -146,6 +118,7 @@ void Progress::skip_to(const Excerpt& excerpt) {
   if (gap_from_ == 0) gap_from_ = next_index_;
   next_index_ = run_first_ = excerpt.applied_index + 1;
   has_read_ = true;
+  follow_time(excerpt);
   layout_ = excerpt.layout;
   last_mark_.clear();
   read_ = {excerpt.revision, excerpt.asked_ms};
@@ -157,6 +130,13 @@ void Progress::end() {
   close_segment();
   ended_ = true;
   changed_.notify_all();
+}
+
+void Progress::follow_time(const Excerpt& excerpt) {
+  expects_time_ = excerpt.cluster_ms.has_value();
+  if (excerpt.cluster_ms.value_or(0) == 0) return;
+  cluster_ms_ = excerpt.cluster_ms;
+  cluster_read_at_ = BootClock::now();
 }
 
 void Progress::close_segment() {
@@ -221,16 +201,17 @@ Reached Progress::reached() const {
 std::uint64_t Progress::latest_ms() const {
   const std::lock_guard lock(mutex_);
   const std::uint64_t now_ms = agent_.clock.now_ms() + agent_.server_ahead_ms;
-  const std::uint64_t log_ms = logged_ms_ ? *logged_ms_ + elapsed_ms(logged_at_) : 0;
-  return log_ms > now_ms + kClocksDifferMs ? log_ms : now_ms;
+  const std::uint64_t cluster_ms = cluster_ms_ ? *cluster_ms_ + elapsed_ms(cluster_read_at_) : 0;
+  return cluster_ms > now_ms + kClocksDifferMs ? cluster_ms : now_ms;
 }
 
 std::uint64_t Progress::present_ms() const {
   const std::lock_guard lock(mutex_);
   const std::uint64_t waited_ms = without_room_since_ ? elapsed_ms(*without_room_since_) : 0;
   const std::uint64_t now_ms = std::min(read_.time_ms + waited_ms, agent_.clock.now_ms());
-  const std::uint64_t log_ms = logged_ms_.value_or(resumed_ms_) + elapsed_ms(logged_at_);
-  return is_dated_ && now_ms > log_ms + kClocksDifferMs ? log_ms : now_ms;
+  if (!cluster_ms_) return expects_time_ ? 0 : now_ms;
+  const std::uint64_t cluster_ms = *cluster_ms_ + elapsed_ms(cluster_read_at_);
+  return now_ms > cluster_ms + kClocksDifferMs ? cluster_ms : now_ms;
 }
 
 void Progress::stored(const SnapshotObject& snapshot) {

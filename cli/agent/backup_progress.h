@@ -24,8 +24,9 @@ struct Excerpt : Position {
   // storage::mark_of() the entry before the records, and of their last; empty if unknown.
   std::string previous_mark{};
   std::string last_mark{};
-  bool is_dated = false;        // the cluster puts times into its log
-  std::uint64_t logged_ms = 0;  // the last such time in the records; zero if none
+  // The cluster's time, by the server or else by the records. Zero if the server does not know it
+  // yet, and nullopt if the server is too old to tell it.
+  std::optional<std::uint64_t> cluster_ms{};
 };
 
 // Returns storage::mark_of() the last entry in the catalog's log. It is empty if there is none, or
@@ -71,8 +72,8 @@ class Progress {
   bool allows_expiry_up_to(const SnapshotObject& snapshot) const;
   // Returns how far the log was read.
   Reached reached() const;
-  // Returns the time for a new snapshot: the latest by the agent, its server and the log, so that
-  // the snapshot never expires too soon.
+  // Returns the time for a new snapshot: the latest by the agent, its server and the cluster, so
+  // that the snapshot never expires too soon.
   std::uint64_t latest_ms() const;
   // Returns the time for retention: about the earliest of these three. It stands still while the
   // cluster is away, but not while the target is full.
@@ -90,6 +91,7 @@ class Progress {
   bool is_busy() const;
 
  private:
+  void follow_time(const Excerpt& excerpt);
   void close_segment();
   bool lacks_snapshot() const { return !snapshot_ || snapshot_->index + 1 < run_first_; }
   void publish();
@@ -112,12 +114,11 @@ class Progress {
   std::uint64_t closed_bytes_ = 0;
   std::optional<BootClock::time_point> without_room_since_;
 
-  // The last time in the log, and when it was read. A majority of the servers has agreed on it, so
-  // it is right even if the agent and its server share a wrong clock.
-  bool is_dated_ = true;
-  std::optional<std::uint64_t> logged_ms_;
-  BootClock::time_point logged_at_ = BootClock::now();
-  std::uint64_t resumed_ms_ = 0;  // of the backup's last write; stands in until a time is read
+  // The cluster's time, and when it was read. A majority of the servers has agreed on it, so it is
+  // right even if the agent and its server share a wrong clock.
+  std::optional<std::uint64_t> cluster_ms_;
+  BootClock::time_point cluster_read_at_;
+  bool expects_time_ = true;  // nothing expires until that time is known
 
   std::uint64_t stored_index_ = 0;
   std::uint64_t stored_ms_ = 0;  // all earlier writes are in stored segments, or before them

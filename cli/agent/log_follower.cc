@@ -4,13 +4,13 @@
 
 #include <algorithm>
 #include <ctime>
+#include <ranges>
 #include <utility>
 
 #include "cli/backup/typed_time.h"
 #include "cli/http/answer.h"
 #include "cli/process/pause.h"
 #include "cli/snapshot/backup_download.h"
-#include "core/kv/types/capabilities.h"
 #include "core/storage/entry_mark.h"
 
 namespace anchor::cli::backup {
@@ -27,6 +27,16 @@ bool is_compacted(const std::expected<HttpReplyIn, Failure>& reply) {
 
 std::uint64_t level_in_reply(const HttpReplyIn& reply) {
   return number_header(reply, "Anchor-Feature-Level").value_or(1);
+}
+
+std::optional<std::uint64_t> cluster_ms_in(const HttpReplyIn& reply,
+                                           const std::vector<raft::Entry>& entries) {
+  const auto told_s = number_header(reply, "Anchor-Time");
+  if (told_s && *told_s > 0) return *told_s * 1000;
+  for (const raft::Entry& entry : entries | std::views::reverse) {
+    if (const std::uint64_t time_ms = logged_ms_of(entry); time_ms != 0) return time_ms;
+  }
+  return told_s ? std::optional(*told_s) : std::nullopt;
 }
 
 }  // namespace
@@ -102,9 +112,7 @@ std::expected<Excerpt, Failure> LogFollower::ask(std::uint64_t from) {
   Excerpt excerpt{*position, entries->size(), std::move(reply->body),
                   std::string(reply->header("Anchor-Previous-Entry").value_or("")),
                   entries->empty() ? "" : storage::mark_of(entries->back())};
-  excerpt.is_dated = kv::level_has(level_in_reply(*reply), kv::Capability::kLoggedTime);
-  for (auto at = entries->rbegin(); at != entries->rend() && excerpt.logged_ms == 0; ++at)
-    excerpt.logged_ms = logged_ms_of(*at);
+  excerpt.cluster_ms = cluster_ms_in(*reply, *entries);
   return excerpt;
 }
 

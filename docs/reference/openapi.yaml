@@ -2539,6 +2539,9 @@ components:
           description: The feature level of the cluster at the end of the log.
           required: true
           schema: {$ref: '#/components/schemas/FeatureLevel'}
+        Anchor-Time:
+          description: The Unix time in seconds that a majority's clocks have reached; 0 if unknown.
+          schema: {type: integer, minimum: 0}
         Anchor-Previous-Entry:
           description: Identifies the entry before `from`, if the server has it.
           schema: {$ref: '#/components/schemas/Hash'}

@@ -70,6 +70,7 @@ io::HttpResponse render_log(LogRequests::Answer answer) {
   response.add_header("Anchor-Cluster-Id", hex16(answer->cluster_id.value()));
   response.add_header("Anchor-Revision", answer->revision.value());
   response.add_header(kFeatureLevelHeader, answer->feature_level);
+  response.add_header("Anchor-Time", answer->time_s);
   if (!answer->previous.empty()) response.add_header("Anchor-Previous-Entry", answer->previous);
   response.add_header("X-Applied-Index", answer->applied_index.value());
   response.add_header("Cache-Control", "no-store");

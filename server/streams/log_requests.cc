@@ -37,9 +37,9 @@ void LogRequests::take(const LogRequest& request, const Sender& sender,
   const std::uint64_t level = node_.settings().feature_level;
   if (level > request.known_level) return answered(std::unexpected(agent_too_old(level)));
   const raft::Log& log = node_.raft().log();
-  auto excerpt = std::make_shared<LogExcerpt>(LogExcerpt{node_.raft().state().cluster_id,
-                                                         node_.replica().applied_index(),
-                                                         node_.store().revision(), level});
+  auto excerpt = std::make_shared<LogExcerpt>(
+      LogExcerpt{node_.raft().state().cluster_id, node_.replica().applied_index(),
+                 node_.store().revision(), level, node_.clock().cluster_time().reached_s});
   if (!request.from || *request.from > excerpt->applied_index.next()) return answered(*excerpt);
   const raft::Index first = *request.from;
   if (first <= log.base().index) return answered(std::unexpected(entry_compacted(first)));

@@ -30,6 +30,7 @@ struct LogExcerpt {
   raft::Index applied_index;
   kv::Revision revision;
   std::uint64_t feature_level = 1;
+  std::uint64_t time_s = 0;  // NodeClock::Time::reached_s
   // The first entries of the request, as the log stores them.
   std::string records{};
   // storage::mark_of() the entry before them; empty if the log does not have it.

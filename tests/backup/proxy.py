@@ -12,6 +12,7 @@ class Proxy(MockServer):
         super().__init__(Handler)
         self.port = port
         self.clock_offset = 0
+        self.passes_time = True  # False: the server seems too old to tell the cluster's time
         self.passes_level = True  # False: the server takes its clients for older programs
         self.snapshot_requested = threading.Event()
         self.passes_snapshots = threading.Event()
@@ -39,6 +40,8 @@ class Handler(MockHandler):
         connection.close()
         self.send_response(reply.status)
         for name, value in reply.getheaders():
+            if name == "Anchor-Time" and not self.server.passes_time:
+                continue
             if name not in ("Date", "Connection", "Content-Length", "Transfer-Encoding"):
                 self.send_header(name, value)
         self.send_header("Content-Length", str(len(body)))

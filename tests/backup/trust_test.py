@@ -70,9 +70,10 @@ class Clocks(BackupCase):
 
     OPTIONS = ("--keep", "1h", "--snapshot-every", "100ms")
 
-    def begin(self, *options):
+    def begin(self, *options, passes_time=True):
         self.start_cluster(options=options)
         self.proxy = Proxy(self, self.servers[0].port)
+        self.proxy.passes_time = passes_time
         self.path("clock").touch()
         self.shift(0)
         preloaded = {
@@ -103,7 +104,7 @@ class Clocks(BackupCase):
 
     def test_jump_deletes_nothing_even_after_a_restart(self):
         # At this level, the log has no times that would protect the backup.
-        self.begin("--feature-level", "4")
+        self.begin("--feature-level", "4", passes_time=False)
         self.shift(86400)
         self.agent.says("clock has jumped")
         self.store_snapshots()
@@ -112,8 +113,8 @@ class Clocks(BackupCase):
         self.store_snapshots()
         self.assertIn("a clock jumped", self.from_backup("export", "--rev", "now").error)
 
-    def test_time_in_the_log_protects_from_a_jump_that_no_agent_has_seen(self):
-        self.begin()
+    def test_time_of_the_cluster_protects_from_a_jump_that_no_agent_has_seen(self):
+        self.begin("--feature-level", "4")
         self.agent.kill()
         self.shift(86400)
         self.agent.start()
@@ -122,8 +123,6 @@ class Clocks(BackupCase):
         self.agent.catch_up()
         self.agent.kill()
         self.agent.start()
-        eventually(lambda: self.agent.metric("working") == 1)
-        time.sleep(0.5)
         self.store_snapshots()
 
     def test_age_grows_steadily_across_jumps(self):
