@@ -7,9 +7,11 @@
 
 #include <iostream>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "io/storage/file.h"
 #include "io/system/crash_message.h"
 #include "server/node/replica_sizes.h"
@@ -19,6 +21,7 @@
 #include "server/process/memory_watch.h"
 #include "server/process/server_log.h"
 #include "server/process/signals.h"
+#include "server/process/system.h"
 #include "server/process/tui.h"
 #include "server/server.h"
 #include "server/start/start_errors.h"
@@ -61,6 +64,23 @@ void start_allocator_thread() {
 #endif
 }
 
+// As long as in etcd. The name of a pod appears in DNS only after the pod has started.
+constexpr Duration kLookupPatience = 30s;
+
+void resolve_listed_urls(Options& options, Duration patience) {
+  const Instant deadline = boottime_now() + patience;
+  Result<void> adopted = adopt_listed_urls(options);
+  if (!adopted && boottime_now() < deadline) {
+    Log(options.log_level, options.log_format, options.id)
+        .warn(adopted.error().message + "; trying again for " + duration_text(patience));
+  }
+  while (!adopted && boottime_now() < deadline) {
+    std::this_thread::sleep_for(500ms);
+    adopted = adopt_listed_urls(options);
+  }
+  if (!adopted) options.first_start_error = adopted.error().message + "; make them the same";
+}
+
 int run_server(Options options, const RunHooks& hooks) {
   hold_back_hangups();
   explain_failed_reads();
@@ -73,7 +93,7 @@ int run_server(Options options, const RunHooks& hooks) {
     ::_exit(report_exit({kExitOutOfMemory, "anchor: " + text + "\n"}, options));
   });
   memory.expect(stored_state_bytes(options.dir));
-  adopt_listed_urls(options);
+  resolve_listed_urls(options, kLookupPatience);
   auto begun = start_up(options);
   if (!begun) return report_exit(begun.error(), options);
   if (hooks.begun) hooks.begun();
@@ -101,7 +121,7 @@ int run_server(Options options, const RunHooks& hooks) {
 int run_program(int argc, char** argv) {
   io::occupy_standard_streams();
   const auto check = [](Options options) {
-    adopt_listed_urls(options);
+    resolve_listed_urls(options, 0s);
     return check_start(options);
   };
   const auto options = parse_options({argv, argv + argc}, process_environment(), check);

@@ -7,6 +7,8 @@
 #include <array>
 #include <cstring>
 
+#include "core/base/text.h"
+
 namespace anchor::io {
 namespace {
 
@@ -63,13 +65,16 @@ Result<std::vector<sockaddr_storage>> resolve_all_now(uv_loop_t* loop, const Hos
 
 std::optional<sockaddr_storage> numeric_address(const HostPort& address) {
   sockaddr_storage numeric{};
-  if (uv_ip4_addr(address.host.c_str(), address.port, reinterpret_cast<sockaddr_in*>(&numeric)) ==
-          0 ||
-      uv_ip6_addr(address.host.c_str(), address.port, reinterpret_cast<sockaddr_in6*>(&numeric)) ==
-          0) {
+  const std::string& host = address.host;
+  if (uv_ip4_addr(host.c_str(), address.port, reinterpret_cast<sockaddr_in*>(&numeric)) == 0)
     return numeric;
-  }
-  return std::nullopt;
+  auto& ipv6 = reinterpret_cast<sockaddr_in6&>(numeric);
+  if (uv_ip6_addr(host.c_str(), address.port, &ipv6) != 0) return std::nullopt;
+  // libuv takes a zone only for the name of an interface, not for its number.
+  if (const std::size_t zone = host.find('%'); zone != std::string::npos && ipv6.sin6_scope_id == 0)
+    ipv6.sin6_scope_id =
+        static_cast<std::uint32_t>(parse_number(host.substr(zone + 1), 1, UINT32_MAX).value_or(0));
+  return numeric;
 }
 
 bool supports_ipv6() {

@@ -75,6 +75,10 @@ Result<bool> hosts_resolve_alike(const HostPort& a, const HostPort& b,
 }  // namespace
 
 Result<Url> parse_url(std::string_view text, UrlsFor use) {
+  const std::string_view scheme = text.substr(0, text.find(':'));
+  if (const std::string lowered = lower_case(scheme); lowered != scheme) {
+    if (auto url = parse_url(lowered + std::string(text.substr(scheme.size())), use)) return url;
+  }
   const auto invalid = [text] {
     return failure(in_quotes(text) + " is not of the form http://HOST:PORT or https://HOST:PORT");
   };

@@ -205,7 +205,8 @@ class FlagTranslator {
 
   // Returns whether one of the URLs uses TLS. The options report invalid ones.
   static bool uses_tls(const EtcdValue& urls) {
-    return urls.text.contains("https://") || urls.text.contains("unixs://");
+    const std::string text = lower_case(urls.text);
+    return text.contains("https://") || text.contains("unixs://");
   }
 
   Result<void> require(std::initializer_list<const char*> flags, const std::string& why) const {
@@ -441,21 +442,21 @@ Result<TranslatedFlags> translate_etcd_flags(const EtcdFlags& flags) {
   return FlagTranslator(flags).run();
 }
 
-void adopt_listed_urls(Options& options) {
+Result<void> adopt_listed_urls(Options& options) {
   const auto address = options.peer_addresses.find(options.id);
   if (!options.as_etcd || options.founders.empty() || address == options.peer_addresses.end() ||
       address->second == options.advertise)
-    return;
+    return {};
   // With data of anchor or etcd, --initial-cluster may be outdated.
   std::error_code ignored;
   if (io::has_member_files(options.dir) ||
       std::filesystem::exists(options.dir + "/member/snap/db", ignored))
-    return;
+    return {};
   const auto listed = std::ranges::find_if(options.peer_urls, [&](const auto& urls) {
     return urls.size() == options.advertise_peer_urls.size() &&
            io::dialled_address_of(urls) == address->second;
   });
-  if (listed == options.peer_urls.end()) return;
+  if (listed == options.peer_urls.end()) return {};
   std::string lookup_error;
   const auto is_advertised = [&](const io::Url& url) {
     return std::ranges::any_of(options.advertise_peer_urls, [&](const io::Url& own) {
@@ -468,10 +469,10 @@ void adopt_listed_urls(Options& options) {
     options.advertise_peer_urls = *listed;
     options.advertise = address->second;
   } else if (!lookup_error.empty()) {
-    options.first_start_error =
-        "--initial-cluster and --initial-advertise-peer-urls differ for this member: " +
-        lookup_error + "; make them the same";
+    return failure("--initial-cluster and --initial-advertise-peer-urls differ for this member: " +
+                   lookup_error);
   }
+  return {};
 }
 
 }  // namespace anchor::server

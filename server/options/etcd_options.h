@@ -25,7 +25,8 @@ struct TranslatedFlags {
 Result<TranslatedFlags> translate_etcd_flags(const EtcdFlags& flags);
 
 // As in etcd, a founder's URLs in --initial-cluster need only resolve like its advertised ones, and
-// the cluster records the former. Makes them the advertised ones. May block to look up names.
-void adopt_listed_urls(Options& options);
+// the cluster records the former. Makes them the advertised ones. May block to look up names,
+// and fails if a lookup does.
+Result<void> adopt_listed_urls(Options& options);
 
 }  // namespace anchor::server

@@ -60,19 +60,22 @@ new_members http 2
 members='m1=http://[FD00:0::01]:9001,m2=http://two.test:9002'
 start 2 '[fd00::1]'
 expect_exit 2 2 'advertises .fd00::1.:9002, but'
-start 2 missing.test
-expect_exit 2 2 'cannot resolve missing.test'
+start 2 late.test --print-config
+expect_exit 2 2 'cannot resolve late.test'
 start 1 '[fd00::1]'
-start 2 '[fd00::2]'
+start 2 late.test
+await_log 2 'cannot resolve late.test'
+echo 'fd00::2 late.test' >>hosts
 await_writes 1 2
-add 3 '[fe80:0::3%25lo]'
+# Interface 1 is lo.
+add 3 '[fe80:0::3%251]'
 add 4 four.test
-members+=',m3=http://[fe80::3%25lo]:9003,m4=http://[fd00::4]:9004'
-start 3 '[fe80::3%25lo]' --initial-cluster-state existing \
+members+=',m3=http://[fe80::3%251]:9003,m4=http://[fd00::4]:9004'
+start 3 '[fe80::3%251]' --initial-cluster-state existing \
   --listen-peer-urls 'http://[fe80::3%25lo]:9003'
 start 4 '[fd00::4]' --initial-cluster-state existing
 await_writes 3 4
-for host in 'FD00:0::01' two.test 'fe80:0::3%25lo' four.test; do
+for host in 'FD00:0::01' two.test 'fe80:0::3%251' four.test; do
   await ".*$host]?:900.*" call 1 cluster/member/list
 done
 kill_members 1 2

@@ -257,6 +257,11 @@ TEST(EtcdOptions, ZoneIsDecodedAndKeepsItsCase) {
     EXPECT_EQ(parse({"--initial-advertise-peer-urls", url}).value().advertise, "[fe80::1%enP1]:1");
 }
 
+TEST(EtcdOptions, SchemeIsRecordedInLowerCase) {
+  const Options options = parse({"--initial-advertise-peer-urls", "HTTP://One:1"}).value();
+  EXPECT_EQ(options.advertise_peer_urls.at(0).text, "http://One:1");
+}
+
 TEST(EtcdOptions, FounderWithoutDataTakesListedUrlsThatEqualItsOwn) {
   const io::TemporaryDirectory directory;
   const auto address = [&](const std::string& own, const std::string& listed) {
@@ -264,7 +269,7 @@ TEST(EtcdOptions, FounderWithoutDataTakesListedUrlsThatEqualItsOwn) {
         parse({"--data-dir", directory.path(), "--initial-advertise-peer-urls=http://" + own,
                "--initial-cluster=default=" + listed})
             .value();
-    adopt_listed_urls(options);
+    EXPECT_TRUE(adopt_listed_urls(options));
     return options.advertise;
   };
   EXPECT_EQ(address("[fd00::a]:1", "http://[fd00:0::0A]:1"), "[fd00:0::0a]:1");
