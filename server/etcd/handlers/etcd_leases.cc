@@ -1,9 +1,9 @@
 #include <algorithm>
 #include <chrono>
-#include <deque>
 #include <memory>
 #include <utility>
 
+#include "core/etcd/renewal_queue.h"
 #include "server/etcd/handlers/etcd_handlers.h"
 
 // The methods of etcd's service Lease.
@@ -29,33 +29,24 @@ class KeepAliveStream final : public Stream {
       : Stream(streams, call, needs_leader), window_(streams.room_for_renewals()) {}
 
  private:
-  struct Renewal {
-    kv::LeaseId id;
-    std::optional<std::int64_t> ttl{};  // zero if there is no such lease; nullopt until it is known
-  };
-
   void take(Decoded message) override {
     const auto* request = message_of<pb::LeaseId>(message);
     if (request == nullptr) return;
-    renewals_.emplace_back(kv::lease_of_etcd_id(request->id()));
-    ++unsent_;
+    renewals_.add(kv::lease_of_etcd_id(request->id()));
     send_waiting();
   }
 
   void send_waiting() {
-    while (unsent_ > 0 && !failed() && window_.enter())
-      send(renewals_[renewals_.size() - unsent_--]);
+    while (renewals_.has_query_due() && !failed() && window_.enter()) {
+      const kv::LeaseId id = renewals_.begin_query();
+      calls_.backend().call(kv::LeaseQuery{id, true}, call_.caller,
+                            [this, id, alive = weak_from_this()](const Outcome& outcome) {
+                              if (!alive.expired()) answered(id, outcome);
+                            });
+    }
   }
 
-  void send(Renewal& renewal) {
-    // The deque keeps the renewal in its place until it has a TTL.
-    calls_.backend().call(kv::LeaseQuery{renewal.id, true}, call_.caller,
-                          [this, &renewal, alive = weak_from_this()](const Outcome& outcome) {
-                            if (!alive.expired()) answered(renewal, outcome);
-                          });
-  }
-
-  void answered(Renewal& renewal, const Outcome& outcome) {
+  void answered(kv::LeaseId id, const Outcome& outcome) {
     window_.leave();
     const auto* done = std::get_if<LeaseQueryDone>(&outcome);
     if (done == nullptr) {
@@ -63,23 +54,21 @@ class KeepAliveStream final : public Stream {
       return denied != nullptr ? deny(*denied)
                                : fail(worth_repeating(calls_.status_of(call_, outcome)));
     }
-    renewal.ttl = done->answer ? whole_seconds(done->answer->ttl) : 0;
+    renewals_.end_query({id, done->answer ? whole_seconds(done->answer->ttl) : 0});
     send_waiting();
     wake();
   }
 
   std::optional<StreamResponse> next_response() override {
-    if (renewals_.empty() || !renewals_.front().ttl) return std::nullopt;
-    const Renewal renewal = renewals_.front();
-    renewals_.pop_front();
+    const auto answer = renewals_.take_answer();
+    if (!answer) return std::nullopt;
     taken();
-    return response_of(lease_response(calls_, renewal.id, *renewal.ttl));
+    return response_of(lease_response(calls_, answer->id, answer->ttl));
   }
 
   bool done() const override { return renewals_.empty(); }
 
-  std::deque<Renewal> renewals_;
-  std::size_t unsent_ = 0;  // the last of `renewals_`
+  RenewalQueue renewals_;
   RenewalWindow window_;
 };
 
