@@ -18,6 +18,8 @@ bench_usage() {
   bench cpu [OPTIONS]      measure CPU time and system calls per operation, for each thread
   bench instructions [OPTIONS] [DIRECTORY...]
                            count the instructions of a put, also for other versions
+  bench idle [OPTIONS] [DIRECTORY...]
+                           measure the CPU time of idle servers, also for other versions
   bench overload           measure a cluster under up to ten times the load that it can handle
   bench neighbours [OPTIONS]
                            measure a quiet client beside greedy ones, on anchor and on etcd
@@ -29,6 +31,7 @@ bench_usage() {
                            run anchor and etcd on slow links, disks and processors, and compare
                            anchor with the simulator's prediction; needs root
   bench history            measure the memory and time that a long history costs
+  bench report             measure the records of five busy members over three days, and their report
   bench build              only build the programs build/bench_*
 
 --help after a measurement explains it. For those with servers, anchor's options follow "--",
@@ -62,6 +65,16 @@ build_bench_measure() {
     go build -o build/bench_measure ./tests/bench/measure
 }
 
+bench_report() {
+  local records=build/bench-records TIMEFORMAT='the report took %R s'
+  build release anchorctl bench_write_records
+  rm -rf "$records"
+  build/bench_write_records "$records"
+  du -sh "$records"/*
+  time build/anchorctl report "$records"/node? --html "$records/report.html" >"$records/report.txt"
+  rm -r "$records"/node?
+}
+
 cmd_bench() {
   local targets=(anchor anchorctl launcher)
   [[ ${1:--} != -* ]] || set -- compare "$@"
@@ -74,6 +87,10 @@ cmd_bench() {
       cmake --preset release >/dev/null
       build release bench_{failover,history,watch_load}
       if [[ $1 == build ]]; then build_bench_measure; else build/bench_history "${@:2}"; fi
+      return
+      ;;
+    report)
+      bench_report
       return
       ;;
     bucket)
@@ -105,7 +122,7 @@ cmd_bench() {
       ;;
     cpu) install_missing linux-perf time ;;
     failover) targets=(anchor bench_failover) ;;
-    overload | listing | stalls | metrics) ;;
+    idle | overload | listing | stalls | metrics) ;;
     *) fail "bench: unknown measurement '$1'; see ./dev bench help" ;;
   esac
   build release "${targets[@]}"
