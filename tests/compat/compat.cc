@@ -7,6 +7,7 @@
 #include <iostream>
 #include <memory>
 #include <string>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -112,7 +113,11 @@ TEST_F(Compatibility, RollingUpgradeAndDowngradeFailNoRequest) {
     ASSERT_NO_FATAL_FAILURE(replace_program(cluster, *node, built, clients));
   }
   ASSERT_NO_FATAL_FAILURE(replace_program(cluster, leader, built, clients));
-  // Downgrades one server, which then follows and leads newer servers.
+  // Downgrades one server, which then follows and leads newer servers. Its directory has a record.
+  ASSERT_TRUE(eventually([&] {
+    std::error_code missing;
+    return !std::filesystem::is_empty(leader.data_directory() + "/record", missing) && !missing;
+  }));
   ASSERT_NO_FATAL_FAILURE(replace_program(cluster, leader, released_program(), clients));
   const nlohmann::json to_released{{"to", leader.id()}};
   EXPECT_EQ(post_json(leader.client(), "/transfer", to_released)->status, 200);
