@@ -36,6 +36,8 @@ define_regular_parts() {
     'damage 200 data directories; let file operations fail and stall'
   part 'chaos [MINUTES]' check_chaos 5 \
     'crashes, pauses, partitions and slow disks, for five minutes (N)'
+  part 'incidents [OPTIONS]' check_incidents '' \
+    '30 hidden faults, which anchorctl report must name (N)'
   part etcd check_etcd '' "etcd's API with etcd's clients, compared with 3.4 and 3.5"
   part moving-data check_moving_data '' "the manual's ways to move data, with 100,000 keys"
   part proxies check_proxies '' 'nginx, HAProxy and Caddy, including their timeouts'
@@ -92,7 +94,7 @@ $(describe_parts define_optional_parts)
 
 What the parts need:
   R  root
-  N  root or a user namespace; chaos also /dev/net/tun
+  N  root or a user namespace; chaos and incidents also /dev/net/tun
   K  Kubernetes' programs in KUBE_BIN, and for helm-chart the path HELM; or else micromamba
   S  the paths MINIO, MINIO_CLIENT, SEAWEEDFS and RCLONE; or else micromamba
   C  a clone without changes

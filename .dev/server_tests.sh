@@ -6,6 +6,12 @@ check_chaos() {
   exec build/chaos "$@"
 }
 
+check_incidents() {
+  install_missing iproute2 python3
+  build release anchorctl launcher
+  exec python3 -B tests/incidents/trial.py build "$@"
+}
+
 check_power_loss() {
   build release crash
   exec build/crash "$@"

@@ -255,6 +255,9 @@ foreach(name backup trust bucket two_agents compression undo s3_errors credentia
   anchor_script_test(backup.${name} backup/run.sh WAITS ARGUMENT ${name}_test)
 endforeach()
 anchor_script_test(backup.slow_snapshot backup/run.sh WAITS LONG ARGUMENT slow_snapshot_test)
+anchor_command_test(incidents WAITS LONG NEEDS anchor anchorctl launcher
+  COMMAND python3 -B ${here}/incidents/trial.py ${PROJECT_BINARY_DIR} --seed 1 --busy-machine
+    --kinds standstill killed full_disk wrong_clock)
 
 anchor_script_test(docs.moving_data docs/moving_data.sh OTHER_PROGRAMS TIMEOUT 400)
 anchor_script_test(monitoring.rules monitoring/rules.sh OTHER_PROGRAMS)

@@ -59,10 +59,11 @@ int clock_gettime(clockid_t clock, timespec* time) noexcept {
     *time = timespec_of(state->read(real_time()));
     return 0;
   }
-  const std::int64_t date = state->date;
-  if (clock != CLOCK_REALTIME || date == 0) return real_clock(clock, time);
-  *time = timespec_of(date * kSecond);
-  return 0;
+  const int result = real_clock(clock, time);
+  if (clock != CLOCK_REALTIME) return result;
+  time->tv_sec += state->date_shift;
+  if (const std::int64_t date = state->date; date != 0) *time = timespec_of(date * kSecond);
+  return result;
 }
 
 time_t time(time_t* result) noexcept {

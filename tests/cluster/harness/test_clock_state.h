@@ -7,7 +7,7 @@
 namespace anchor::cluster {
 
 // Memory shared by a test (test_clock.h) and the library in its servers (test_clock_preload.cc).
-// Times are in nanoseconds.
+// Times are in nanoseconds. tests/incidents/testbed.py writes the fields in this order.
 struct TestClockState {
   // Returns the clock's time, given that of the machine's CLOCK_MONOTONIC.
   std::int64_t read(std::int64_t real) {
@@ -30,6 +30,8 @@ struct TestClockState {
   std::atomic<std::int64_t> latest = 0;
   // The time of day in seconds; zero: the machine's.
   std::atomic<std::int64_t> date = 0;
+  // Seconds that are added to the machine's time of day.
+  std::atomic<std::int64_t> date_shift = 0;
 };
 
 }  // namespace anchor::cluster
