@@ -14,6 +14,7 @@
 #include "core/base/text.h"
 #include "io/storage/file.h"
 #include "io/system/crash_message.h"
+#include "io/system/last_word.h"
 #include "server/node/replica_sizes.h"
 #include "server/options/etcd_options.h"
 #include "server/options/options.h"
@@ -88,6 +89,7 @@ int run_server(Options options, const RunHooks& hooks) {
   start_allocator_thread();
   options.ends_with_terminal = ends_with_terminal();
   MemoryWatch memory([&options](const std::string& message) {
+    io::leave_last_word({.code = kExitOutOfMemory});
     const std::string entry = io::describe_unfinished_entry();
     const std::string text = entry.empty() ? message : message + ". The memory ran out " + entry;
     ::_exit(report_exit({kExitOutOfMemory, "anchor: " + text + "\n"}, options));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,12 @@ struct Verdict {
   std::string text{};    // empty in a file for a bug report
 };
 
+// All metrics at one time.
+struct MetricValues {
+  std::uint64_t time_ms = 0;
+  std::map<std::string, double> values{};  // by name and labels, as in GET /metrics
+};
+
 enum class Ending : std::uint8_t {
   kUnknown,  // the process still runs, or no later start has looked
   kStopped,  // on request
@@ -54,11 +61,41 @@ struct Run {
   std::vector<LeaderChange> leader_changes{};
   std::vector<Event> events{};
   std::vector<Verdict> verdicts{};
+  std::vector<MetricValues> metrics{};
+  std::map<std::string, std::string> options{};  // those that were given, without the dashes
+  std::uint64_t id = 0;                          // random
+  std::string machine_boot{};                    // changes with each start of the machine
+  std::uint64_t short_runs_before = 0;           // in a row
+
+  Run without_lists() const {
+    return {.started_ms = started_ms,
+            .last_ms = last_ms,
+            .ending = ending,
+            .code = code,
+            .version = version,
+            .options = options,
+            .id = id,
+            .machine_boot = machine_boot,
+            .short_runs_before = short_runs_before};
+  }
 };
+
+// Calls `visit` with the time of each item in the lists of a Run.
+void for_each_time(auto& run, const auto& visit) {
+  for (auto& sample : run.samples) visit(sample.end_ms);
+  for (auto& change : run.leader_changes) visit(change.time_ms);
+  for (auto& event : run.events) visit(event.time_ms);
+  for (auto& verdict : run.verdicts) visit(verdict.time_ms);
+  for (auto& metrics : run.metrics) visit(metrics.time_ms);
+}
 
 struct Period {
   std::uint64_t from_ms = 0;
   std::uint64_t until_ms = UINT64_MAX;
+
+  bool overlaps(Period other) const {
+    return from_ms <= other.until_ms && other.from_ms <= until_ms;
+  }
 };
 
 // The record of one member for a period, condensed: samples that are alike are merged, so that its

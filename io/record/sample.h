@@ -33,6 +33,7 @@ enum class Figure : std::uint8_t {
   kSlowestReadUs,
   kOldestRequestUs,  // that is still pending
   kStandstillUs,     // the lateness of the loop's timer
+  kStandstillCpuUs,  // the processor time that the loop has used meanwhile
   kSlowestStepUs,
   kSlowestSyncUs,
   kOldestSyncUs,  // that is still pending

@@ -11,6 +11,7 @@
 #include <tuple>
 
 #include "core/kv/store/entry_note.h"
+#include "io/system/last_word.h"
 
 namespace anchor::io {
 namespace {
@@ -69,6 +70,7 @@ void report_crash(int signal, siginfo_t* cause, void* /*context*/) {
     if (::poll(&output, 1, kPatienceMs) == 1)
       std::ignore = ::write(STDERR_FILENO, line.data(), line.size());
   }
+  leave_last_word({.code = signal, .is_signal = true});
   ::sigaction(signal, &crash_handling.previous[signal], nullptr);
   // A faulting instruction runs again, so a core dump or a sanitizer sees the original fault.
   const bool repeats = cause->si_code > 0 && cause->si_code != SI_KERNEL;

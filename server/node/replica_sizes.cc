@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "io/record/record_files.h"
 #include "io/storage/history_budget.h"
 #include "io/storage/lmdb.h"
 #include "io/storage/log_store.h"
@@ -21,6 +22,7 @@ std::vector<std::uint64_t> file_sizes_in(const std::string& directory) {
   std::error_code error;
   for (std::filesystem::recursive_directory_iterator at(directory, error), end; !error && at != end;
        at.increment(error)) {
+    if (at->path().filename() == record::kRecordFolder) at.disable_recursion_pending();
     std::error_code not_a_file;
     const std::uint64_t size = at->file_size(not_a_file);
     if (!not_a_file && at->path().filename() != "reserve") sizes.push_back(size);

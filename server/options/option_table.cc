@@ -8,6 +8,7 @@
 #include "core/base/text.h"
 #include "io/net/host_port.h"
 #include "io/net/server_name.h"
+#include "io/record/record_writer.h"
 #include "io/storage/file.h"
 #include "server/options/origin_list.h"
 #include "server/options/usable_cores.h"
@@ -192,6 +193,14 @@ Result<void> set_snapshot_rate(Options& options, std::string_view text) {
   const auto size = parse_size(text, 1 << 20, std::uint64_t{64} << 30);
   if (!size) return std::unexpected(size.error());
   options.snapshot_bytes_per_second = *size;
+  return {};
+}
+
+Result<void> set_record_bytes(Options& options, std::string_view text) {
+  const bool none = parse_size(text) == std::uint64_t{0};
+  const auto size = parse_size(text, none ? 0 : record::RecordWriter::kLeastBytes, 1 << 30);
+  if (!size) return failure(size.error().message + ", or 0");
+  options.record_bytes = *size;
   return {};
 }
 
@@ -646,6 +655,10 @@ constexpr auto kOptions = std::to_array<Option>({
      "disk space to reserve for deletes and snapshots; when too many servers have little more than "
      "that free, writes that need space are refused (0: never)",
      set_disk_reserve, "256MiB"},
+    {"record-bytes", "SIZE",
+     "maximum disk space for the record of the last three days, which 'anchorctl report' reads (0: "
+     "keep no record)",
+     set_record_bytes, "64MiB"},
     {"accept-older-copies", "yes|no",
      "yes: accept members whose data directories are older copies; only for one start of every "
      "server after the whole cluster was restored from copies",

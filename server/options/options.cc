@@ -310,6 +310,7 @@ Result<void> apply_all(const std::vector<ChosenOption>& chosen, Options& options
     // An empty value most likely comes from a variable that is not set. If the default were used
     // instead, a server could found a cluster of its own.
     if (given.text->empty()) return failure(given.name + ": the value is empty");
+    options.given.emplace(given.option->name, *given.text);
     const auto applied = given.option->apply(options, *given.text);
     if (!applied) return failure(given.name + ": " + applied.error().message);
   }

@@ -92,6 +92,7 @@ struct Options {
 
   // Disk space reserved for deletes and snapshots.
   std::uint64_t disk_reserve_bytes = 256 << 20;
+  std::uint64_t record_bytes = 64 << 20;  // zero: the server keeps no record
 
   // Discards the records of how far the other members had come. For a cluster of which all members
   // were restored from copies of their data directories.
@@ -124,6 +125,8 @@ struct Options {
   // If not empty, why these options cannot be those of a server without data. As in etcd, a later
   // start does not need --initial-cluster.
   std::string first_start_error;
+  // The texts of the options that were given, by their names.
+  std::map<std::string, std::string> given;
 
   // Environment variables that begin with ANCHOR_ but match no option.
   std::vector<std::string> unknown_variables;

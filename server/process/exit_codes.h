@@ -1,7 +1,5 @@
 #pragma once
 
-#include <unistd.h>
-
 #include <string_view>
 
 #include "server/process/server_log.h"
@@ -30,8 +28,7 @@ inline constexpr const char* kUnreadableAdvice =
 // Logs the message and exits without draining: nothing that follows could be trusted.
 [[noreturn]] inline void exit_with(Log& log, int code, std::string_view message) {
   log.error(message);
-  log.flush();
-  ::_exit(code);
+  log.exit(code);
 }
 
 }  // namespace anchor::server

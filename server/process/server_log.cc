@@ -11,6 +11,8 @@
 #include <nlohmann/json.hpp>
 
 #include "io/system/wall_clock.h"
+#include "io/text/json_fields.h"
+#include "server/process/system.h"
 
 namespace anchor::server {
 namespace {
@@ -19,19 +21,6 @@ namespace {
 constexpr std::size_t kQueueBytes = 1 << 20;
 // For the last lines before the process exits without cleanup.
 constexpr Duration kFlushPatience = 1s;
-
-std::string now_rfc3339() {
-  const auto now = std::chrono::system_clock::now();
-  const std::time_t seconds = std::chrono::system_clock::to_time_t(now);
-  const auto since = now.time_since_epoch() % std::chrono::seconds(1);
-  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(since).count();
-  std::tm utc{};
-  gmtime_r(&seconds, &utc);
-  std::array<char, 40> text{};
-  const std::size_t length = std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S", &utc);
-  std::string milliseconds = std::to_string(1000 + ms).substr(1);
-  return std::string(text.data(), length) + "." + milliseconds + "Z";
-}
 
 // Quotes a value unless it is one word. Control characters are escaped, to protect terminals.
 std::string logfmt_value(std::string_view value) {
@@ -132,10 +121,21 @@ std::string format_line(LogFormat format, std::string_view time, std::string_vie
   return line;
 }
 
+std::string rfc3339_of(std::uint64_t unix_ms) {
+  const auto seconds = static_cast<std::time_t>(unix_ms / 1000);
+  std::tm utc{};
+  gmtime_r(&seconds, &utc);
+  std::array<char, 40> text{};
+  const std::size_t length = std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S", &utc);
+  return std::string(text.data(), length) + "." + std::to_string(1000 + unix_ms % 1000).substr(1) +
+         "Z";
+}
+
 void RecentEvents::add(const nlohmann::ordered_json& event) {
   nlohmann::ordered_json numbered{{"id", next_id_++}};
   numbered.update(event);
-  events_.push_back(numbered.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+  events_.push_back({numbered.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace),
+                     io::text_in(event, "level"), io::text_in(event, "event"), boottime_now()});
   if (events_.size() > kKeptCount) events_.pop_front();
 }
 
@@ -156,7 +156,7 @@ Log::~Log() = default;
 
 LineWriter::DescribeLost Log::describe_lost(std::string cause) const {
   return [format = format_, name = node_, cause = std::move(cause)](std::uint64_t count) {
-    return format_line(format, now_rfc3339(), level_name(LogLevel::kWarn), name,
+    return format_line(format, rfc3339_of(io::unix_now_ms()), level_name(LogLevel::kWarn), name,
                        "log lines were lost because " + cause, Fields().add("count", count)) +
            "\n";
   };
@@ -195,11 +195,17 @@ void Log::flush() {
   for (const auto& file : files_) file->flush(kFlushPatience);
 }
 
+void Log::exit(int code) {
+  flush();
+  if (exit_handler_) exit_handler_(code);
+  ::_exit(code);
+}
+
 void Log::write(LogLevel level, std::string_view message, const Fields& fields) {
   const bool logged = logger_->should_log(spdlog_level(level));
   const bool kept = level >= LogLevel::kInfo;
   if (!logged && !kept) return;
-  const std::string time = now_rfc3339();
+  const std::string time = rfc3339_of(io::unix_now_ms());
   if (kept) {
     nlohmann::ordered_json event = line_json(time, level_name(level), node_, message, fields);
     for (const Fields::Field& field : fields.all()) {

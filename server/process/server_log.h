@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -51,6 +52,13 @@ class RecentEvents {
  public:
   static constexpr std::size_t kKeptCount = 1000;
 
+  struct Kept {
+    std::string json;
+    std::string level;
+    std::string kind;  // the field `event`; may be empty
+    Instant at;
+  };
+
   // Requires: `first_id` is above the ids of earlier starts, which clients may have seen.
   explicit RecentEvents(std::uint64_t first_id = 1) : next_id_(first_id) {}
 
@@ -61,13 +69,14 @@ class RecentEvents {
   std::uint64_t first_id() const { return next_id_ - events_.size(); }
   std::uint64_t next_id() const { return next_id_; }
   // Returns the event as one line of JSON. Requires: the event is still kept.
-  const std::string& at(std::uint64_t id) const { return events_.at(id - first_id()); }
+  const std::string& at(std::uint64_t id) const { return kept(id).json; }
+  const Kept& kept(std::uint64_t id) const { return events_.at(id - first_id()); }
   // Returns the first id to show to a client that wants all events from `id` on. An id above
   // next_id() means that the clock was set back between two starts: all kept events are new then.
   std::uint64_t from(std::uint64_t id) const;
 
  private:
-  std::deque<std::string> events_;
+  std::deque<Kept> events_;
   std::uint64_t next_id_;
 };
 
@@ -93,8 +102,13 @@ class Log {
   const RecentEvents& events() const { return events_; }
   LogFormat format() const { return format_; }
 
-  // Waits up to a second until all lines are written. Call before the process exits abruptly.
+  // Waits up to a second until all lines are written.
   void flush();
+  // Flushes the log, calls the exit handler, and ends the process without running destructors.
+  [[noreturn]] void exit(int code);
+  void set_exit_handler(std::function<void(int code)> handler) {
+    exit_handler_ = std::move(handler);
+  }
 
  private:
   LineWriter::DescribeLost describe_lost(std::string cause) const;
@@ -107,6 +121,7 @@ class Log {
   std::vector<std::unique_ptr<LineWriter>> files_;
   std::shared_ptr<Reopenings> reopenings_ = std::make_shared<Reopenings>();
   std::unique_ptr<spdlog::logger> logger_;
+  std::function<void(int)> exit_handler_;
 };
 
 // Limits log lines that others can cause at any rate: admits `lines` of them in each period, and
@@ -131,6 +146,9 @@ class LogLimit {
   std::uint64_t left_out_ = 0;  // in this period
   std::uint64_t untold_ = 0;    // in past periods, and not reported yet
 };
+
+// Returns "2026-01-01T00:00:00.000Z", for example.
+std::string rfc3339_of(std::uint64_t unix_ms);
 
 // Returns a line of the log without its newline. `time` is in RFC 3339.
 std::string format_line(LogFormat format, std::string_view time, std::string_view level,

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "io/system/controlling_terminal.h"
+#include "io/system/last_word.h"
 #include "server/process/exit_codes.h"
 #include "server/process/service_manager.h"
 
@@ -42,6 +43,7 @@ void explain_failed_reads() {
     for (const std::string_view part : {"anchor: cannot read raft.db", kUnreadableAdvice, "\n"}) {
       if (::write(STDERR_FILENO, part.data(), part.size()) < 0) break;
     }
+    io::leave_last_word({.code = signal, .is_signal = true});
     static_cast<void>(::raise(signal));
   };
   ::sigaction(SIGBUS, &action, nullptr);
@@ -65,8 +67,7 @@ Signals::Signals(uv_loop_t* loop, bool ends_with_terminal, Log& log, Handlers ha
 void Signals::on_terminate(int signal) {
   if (shuts_down_) {
     log_.warn("stopped immediately by a second signal");
-    log_.flush();
-    ::_exit(128 + signal);
+    log_.exit(128 + signal);
   }
   log_.info("shutting down");
   shut_down();

@@ -30,7 +30,7 @@ Result<Paths> paths_in(const std::filesystem::path& folder) {
 bool may_have_values(const std::filesystem::path& path) {
   constexpr auto kOwn = std::to_array<std::string_view>(
       {"raft.db", "raft.db-lock", "raft.db.new", "raft.db.new-lock", "raft.wal", "hardstate",
-       "snapshots", "reserve", "repairs", "backup-reports", "lost+found"});
+       "snapshots", "reserve", "record", "repairs", "backup-reports", "lost+found"});
   const std::string name = path.filename();
   if (std::ranges::count(kOwn, name) > 0) return false;
   std::error_code error;

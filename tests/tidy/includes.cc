@@ -81,6 +81,8 @@ const std::vector<Part> kLayers{
     {"io/net", {"io/loop"}},
     {"io/monitor", {"io/net", "io/system", "io/text"}},
     {"io/storage", {"io/loop", "io/monitor", "io/system"}},
+    {"io/record", {"io/storage", "io/system"}},
+    {"io/incidents", {"io/monitor", "io/record", "io/text"}},
     {"io/tls", {"io/net", "io/storage"}},
     {"io/etcd", {"io/tls"}},
     {"io/import",
@@ -104,9 +106,10 @@ const std::vector<Part> kLayers{
     {"cli/undo", {"cli/backup", "cli/command", "cli/http"}},
     {"cli/bench", {"cli/command", "cli/http"}},
     {"cli/top", {"cli/command", "cli/http", "cli/process"}},
+    {"cli/report", {"cli/backup", "cli/command", "cli/files", "cli/http", "cli/process"}},
     {"cli/verbs",
      {"cli/agent", "cli/backup", "cli/bench", "cli/command", "cli/files", "cli/formats", "cli/http",
-      "cli/process", "cli/snapshot", "cli/top", "cli/undo"}},
+      "cli/process", "cli/report", "cli/snapshot", "cli/top", "cli/undo"}},
 
     {"server/console", {}},
     {"server/options", {}},
@@ -137,6 +140,8 @@ const std::vector<Part> kLayers{
     {"server/clients",
      {"server/access", "server/api", "server/etcd/messages", "server/etcd/service", "server/node",
       "server/options", "server/process", "server/requests", "server/routes", "server/streams"}},
+    {"server/record",
+     {"server/clients", "server/node", "server/options", "server/process", "server/routes"}},
 };
 // The only files outside of those folders. They may include all of them.
 const std::vector<std::string_view> kWiring{
