@@ -7,6 +7,7 @@ kv::Right right_for(Needs needs) {
     case Needs::kNothing:
     case Needs::kAnyone:
     case Needs::kUser:
+    case Needs::kUserOrAsking:
     case Needs::kLogin:
     case Needs::kKeys:
     case Needs::kOwner:
@@ -30,6 +31,7 @@ kv::Right right_for(Needs needs) {
 bool may_reuse_admission(Needs needs) {
   switch (needs) {
     case Needs::kUser:
+    case Needs::kUserOrAsking:
     case Needs::kKeys:
     case Needs::kOwner:
       return true;

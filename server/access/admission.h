@@ -18,9 +18,10 @@ enum class Needs : std::uint8_t {
   kNothing,
   kAnyone,  // no user, but a client certificate if the server requires one
   kUser,
-  kLogin,  // like kUser; while access control is off, see Authenticator::judge_early_login()
-  kKeys,   // a user with the rights on the request's keys, which the replica checks
-  kOwner,  // the user who owns the session or lease, which the replica checks
+  kUserOrAsking,  // like kUser, but a client without credentials only asks whether it needs some
+  kLogin,         // like kUser; while access control is off, see Authenticator::judge_early_login()
+  kKeys,          // a user with the rights on the request's keys, which the replica checks
+  kOwner,         // the user who owns the session or lease, which the replica checks
   kMonitor,
   kMonitorUnlessEtcd,  // with the setting etcd_rules, like kAnyone
   kOperate,

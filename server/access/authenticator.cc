@@ -35,7 +35,9 @@ void Authenticator::decide(Attempt attempt) {
   if (http_.peer_of(attempt.connection) == nullptr) return;
   const Verdict verdict = judge(attempt);
   if (const auto* error = std::get_if<ApiError>(&verdict)) {
-    audit_.refused({attempt.connection, attempt.user}, *error);
+    const bool only_asks = attempt.needs == Needs::kUserOrAsking && attempt.authorization &&
+                           !*attempt.authorization && certificate_of(attempt.connection) == nullptr;
+    if (!only_asks) audit_.refused({attempt.connection, attempt.user}, *error);
     handlers_.admit(attempt.connection, std::unexpected(*error));
   } else if (const auto* caller = std::get_if<Caller>(&verdict)) {
     handlers_.admit(attempt.connection, *caller);

@@ -143,7 +143,7 @@ bool ClientLoop::enter_window(const io::HttpRequest& request, std::uint64_t conn
   const Needs needs = needs_of(request);
   const bool is_cheap =
       needs == Needs::kKeys || needs == Needs::kOwner || needs == Needs::kUser ||
-      needs == Needs::kLogin ||
+      needs == Needs::kUserOrAsking || needs == Needs::kLogin ||
       (needs == Needs::kNothing && etcd_method_of(request) != etcd::Method::kMetrics);
   const std::size_t cost =
       (is_cheap ? kRequestCost : kReportCost) + request.target.size() + request.body.size();

@@ -1,10 +1,11 @@
 // Polls GET /cluster and hands each report to the panels. docs/reference/openapi.yaml describes its
 // fields.
-import { ask, statusOf } from './api.js';
+import { ApiError, ask, statusOf } from './api.js';
 import { showCharts } from './charts.js';
 import { byId, messageOf, setText } from './dom.js';
 import { addEvents, lastSerial } from './events.js';
 import { timeOfDay } from './format.js';
+import { permissions } from './permissions.js';
 import { repeat } from './repeat.js';
 import { showTables } from './tables.js';
 import { showNoVerdict, showVerdict } from './verdict.js';
@@ -57,7 +58,7 @@ function showFailure(error) {
   const cause = messageOf(error);
   markPanels('Old data');
   if (statusOf(error) === 403) {
-    showNoVerdict('KEYS ONLY', cause, 'to see the cluster, sign in as a user with this right');
+    showNoVerdict('KEYS ONLY', cause, 'to see the cluster, sign in as a user with this permission');
   } else if (statusOf(error) === 0) {
     showNoVerdict('UNREACHABLE', `${cause}; the state of the cluster is unknown`,
       'open the console of another server, or wait: this page keeps trying');
@@ -66,19 +67,27 @@ function showFailure(error) {
   }
 }
 
+async function askForReport() {
+  // A server that stops, or is in no cluster, tells no permissions, but may still report.
+  const may = await permissions().catch((error) =>
+    (statusOf(error) === 503 ? null : Promise.reject(error)));
+  if (may && !may.monitors) {
+    throw new ApiError(`the user '${may.user}' lacks the monitor permission`, 403);
+  }
+  return ask(`cluster?events_after=${lastSerial()}`);
+}
+
 /** @param {AbortSignal} signal @param {(availability: Availability) => void} onAnswer */
 export function followCluster(signal, onAnswer) {
-  /** @type {unknown} */
-  let refusal = null;
+  let forbidden = false;
   repeat(1000, signal, async () => {
-    // Each refusal goes into the audit log, so after the first only the connection is checked.
-    const { json, error } = await ask(refusal ? 'members' : `cluster?events_after=${lastSerial()}`)
-      .then(({ json }) => ({ json, error: refusal }), (error) => ({ json: null, error }));
+    const { json, error } = await askForReport()
+      .then(({ json }) => ({ json, error: null }), (error) => ({ json: null, error }));
     if (signal.aborted) return;
-    if (statusOf(error) === 403) refusal = error;
+    forbidden = error !== null && (forbidden || statusOf(error) === 403);
     if (error) showFailure(error);
     else showReport(json);
-    if (refusal) onAnswer('forbidden');
+    if (forbidden) onAnswer('forbidden');
     else onAnswer(shown ? 'shown' : 'waiting');
   });
 }

@@ -1,7 +1,7 @@
 // Collects the events of all servers, and shows those that match the filter: recent warnings
 // first, and otherwise the newest first.
 import { byId, element, setChildren, setText } from './dom.js';
-import { fieldsWithUnits, messageWithUnits, timeOfDay } from './format.js';
+import { dateAndTime, fieldsWithUnits, messageWithUnits } from './format.js';
 
 /** @import {LogEvent, Report} from './cluster.js' */
 
@@ -59,7 +59,7 @@ export function addEvents(report) {
 /** @param {string} id @param {LogEvent} event */
 function item(id, { time, level, node, message, fields }) {
   return element('li', { 'data-id': id },
-    element('time', { class: 'faint', datetime: time, title: time }, timeOfDay(time)),
+    element('time', { class: 'faint', datetime: time, title: time }, dateAndTime(time)),
     element('span', { class: 'level', 'data-tone': TONES[level] ?? 'faint' }, level.toUpperCase()),
     element('b', {}, node),
     element('p', {}, `${messageWithUnits(message)} `,

@@ -2,6 +2,7 @@
 // is cut off, so a small read each second checks the key's revision and the age of the data.
 import { requests } from './api.js';
 import { messageOf } from './dom.js';
+import { permissions } from './permissions.js';
 import { repeat } from './repeat.js';
 import { readKey, watchKey } from './store.js';
 
@@ -28,6 +29,7 @@ export function followKey(key, signal, show) {
   let revision = 0; // of the store, at which the key was `state.item`
 
   async function check() {
+    if (!(await permissions()).allows('read', key)) throw new Error('you may not read this key');
     const before = revision;
     let read = await readKey(key, { withValue: false });
     const changed = read.item?.revision !== state.item?.revision;

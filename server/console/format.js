@@ -29,3 +29,6 @@ export const fieldsWithUnits = (fields) => fields.replace(/(?<=^| )(\w+)_bytes=(
 
 /** Returns "14:02:07" for "2026-01-01T14:02:07.000Z". @param {string} time */
 export const timeOfDay = (time) => time.slice(11, 19);
+
+/** Returns "2026-01-01 14:02:07" for "2026-01-01T14:02:07.000Z". @param {string} time */
+export const dateAndTime = (time) => `${time.slice(0, 10)} ${timeOfDay(time)}`;

@@ -3,9 +3,9 @@ import { statusOf } from './api.js';
 import { escaped, unescaped } from './bytes.js';
 import { byId, element, messageOf, setChildren, setText } from './dom.js';
 import { grouped } from './format.js';
+import { permissions } from './permissions.js';
 import { repeat } from './repeat.js';
 import { currentRoute, linkTo } from './route.js';
-import { readableKeys } from './sign_in.js';
 import { listKeys, PAGE_KEYS, STALE_NOTE } from './store.js';
 
 /** @import {Bytes} from './bytes.js' */
@@ -39,11 +39,9 @@ export function startKeyList() {
   stopKeyList();
   polling = new AbortController();
   const { signal } = polling;
-  let permitted = false;
   repeat(2000, signal, async () => {
-    permitted ||= await mayList(signal);
-    if (!permitted) return;
     try {
+      if (!(await mayList(signal))) return;
       const read = await listKeys(prefix, starts.at(-1) ?? '');
       if (signal.aborted) return;
       page = read;
@@ -57,22 +55,19 @@ export function startKeyList() {
 }
 
 /**
- * Returns false, and offers the user's own prefixes, if the server would surely refuse the list.
- * Each refusal goes into the audit log.
+ * Returns false, and offers the user's own prefixes, if the server would refuse the list.
  * @param {AbortSignal} signal
  */
 async function mayList(signal) {
-  const readable = await readableKeys();
+  const may = await permissions();
   if (signal.aborted) return false;
-  const mayCover = (/** @type {{start: string, isPrefix: boolean}} */ { start, isPrefix }) =>
-    (isPrefix ? prefix.startsWith(start) : prefix >= start);
-  if (readable === null || readable.some(mayCover)) return true;
+  if (may.allowsList(prefix)) return true;
   stopKeyList();
   forgetPage();
   show();
-  const links = readable.filter(({ isPrefix }) => isPrefix).map(({ start }) =>
+  const links = may.readablePrefixes().map((start) =>
     element('a', { href: linkTo({ prefix: start }) }, element('bdi', { dir: 'ltr' }, escaped(start))));
-  const text = readable.length === 0 ? 'You may not read any keys.'
+  const text = may.read.length === 0 ? 'You may not read any keys.'
     : `Enter a prefix that you may read${links.length > 0 ? ':' : '.'}`;
   note.replaceChildren(text, ...links.flatMap((link) => [' ', link]));
   return false;

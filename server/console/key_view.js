@@ -6,9 +6,9 @@ import { openEditor } from './editor.js';
 import { followKey } from './follow_key.js';
 import { amount, grouped } from './format.js';
 import { openHistory } from './key_history.js';
+import { permissions } from './permissions.js';
 import { currentRoute, linkTo } from './route.js';
-import { isRestricted } from './sign_in.js';
-import { isReadOnly, STALE_NOTE } from './store.js';
+import { STALE_NOTE } from './store.js';
 
 /** @import {Bytes} from './bytes.js' */
 /** @import {KeyState} from './follow_key.js' */
@@ -56,7 +56,7 @@ export function startKeyView() {
 
 /** @param {AbortSignal} signal */
 async function checkRights(signal) {
-  const refused = (await isRestricted()) && !signal.aborted && (await isReadOnly(key));
+  const refused = await permissions().then((may) => !may.allows('write', key), () => false);
   if (signal.aborted) return;
   readOnly = refused;
   show();

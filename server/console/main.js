@@ -2,6 +2,7 @@
 import { followClients } from './clients.js';
 import { followCluster } from './cluster.js';
 import { byId } from './dom.js';
+import { followIncidents } from './incidents.js';
 import { startKeyList, stopKeyList } from './key_list.js';
 import { startKeyView, stopKeyView } from './key_view.js';
 import { currentRoute, linkTo, VIEWS } from './route.js';
@@ -14,17 +15,21 @@ let polling = new AbortController();
 
 let table = { route: '', loading: new AbortController() };
 
+/** @param {string} view */
+const needsMonitor = (view) => view !== 'keys' && view !== 'usage';
+
 function allowedView() {
   const { view } = currentRoute();
-  return cluster === 'forbidden' && view !== 'usage' ? 'keys' : view;
+  return cluster === 'forbidden' && needsMonitor(view) ? 'keys' : view;
 }
 
-/** Loads the clients or the usage, unless they are shown already. @param {string} view */
+/** Loads the incidents, clients or usage, unless they are shown already. @param {string} view */
 function loadTable(view) {
   const route = view + location.hash;
   if (route === table.route) return;
   table.loading.abort();
   table = { route, loading: new AbortController() };
+  if (view === 'incidents') followIncidents(table.loading.signal);
   if (view === 'clients') followClients(table.loading.signal);
   if (view === 'usage') showUsage(table.loading.signal);
 }
@@ -33,14 +38,14 @@ function showView() {
   const view = allowedView();
   byId('main').hidden = isSigningIn();
   byId('cluster-view').hidden = byId('pause').hidden = view !== 'cluster' || cluster !== 'shown';
-  byId('to-cluster').hidden = byId('to-clients').hidden = cluster === 'forbidden';
   for (const name of VIEWS) {
     if (name !== 'cluster') byId(`${name}-view`).hidden = view !== name;
     const link = byId(`to-${name}`, HTMLAnchorElement);
+    link.hidden = cluster === 'forbidden' && needsMonitor(name);
     link.href = linkTo({ view: name });
     link.ariaCurrent = String(name === view);
   }
-  loadTable(isSigningIn() ? '' : view);
+  loadTable(isSigningIn() || (needsMonitor(view) && cluster !== 'shown') ? '' : view);
   // A tab in the background holds no watch. It still follows the cluster, for its title.
   if (view === 'keys' && !document.hidden && !isSigningIn()) {
     startKeyList();

@@ -2,7 +2,7 @@
 import { fromUrl, toUrl } from './bytes.js';
 
 /** @import {Bytes} from './bytes.js' */
-export const VIEWS = /** @type {const} */ (['cluster', 'keys', 'clients', 'usage']);
+export const VIEWS = /** @type {const} */ (['cluster', 'incidents', 'keys', 'clients', 'usage']);
 
 /** @typedef {{view: typeof VIEWS[number], prefix: Bytes, key: Bytes}} Route */
 

@@ -3,14 +3,13 @@
 import { ask, authorize, requests } from './api.js';
 import { fromText } from './bytes.js';
 import { byId, onSubmit, setText } from './dom.js';
+import { forgetPermissions, permissions } from './permissions.js';
 
 const TOKEN_ITEM = `anchor token for ${location.pathname}`;
 const dialog = byId('sign-in', HTMLDialogElement);
 const form = byId('sign-in-form', HTMLFormElement);
 let hasCredentials = false;
 let needsCredentials = false;
-/** @type {Promise<boolean> | null} */
-let restricted = null;
 
 export const isSigningIn = () => needsCredentials;
 
@@ -23,41 +22,15 @@ function storage() {
   }
 }
 
-/** Returns whether the user may lack the right to write some keys. */
-export function isRestricted() {
-  restricted ??= ask('auth').then(({ json }) => {
-    setText(byId('sign-out'), `Sign out ${json.user ?? ''}`);
-    return json.enabled && !json.roles.includes('root');
-  }, () => {
-    restricted = null;
-    return hasCredentials;
-  });
-  return restricted;
-}
-
-/**
- * Returns the keys that the user may read now; null if those are all keys, or are not known.
- * @returns {Promise<{start: string, isPrefix: boolean}[] | null>}
- */
-export async function readableKeys() {
-  if (!hasCredentials || !(await isRestricted())) return null;
-  const { json } = await ask('auth').catch(() => ({ json: {} }));
-  if (!json.enabled || !json.read || json.rights.includes('root')) return null;
-  return json.read.map((/** @type {Record<string, string>} */ keys) => {
-    const start = keys.prefix ?? keys.from ?? '';
-    return { start: keys.key_encoding ? atob(start) : fromText(start), isPrefix: 'prefix' in keys };
-  });
-}
-
 /** @param {string} header empty to forget the credentials */
 function useCredentials(header) {
   authorize(header);
   hasCredentials = header !== '';
-  restricted = null;
+  forgetPermissions();
   setText(byId('sign-out'), 'Sign out');
   byId('sign-out').hidden = !hasCredentials;
-  if (hasCredentials) isRestricted();
-  else storage()?.removeItem(TOKEN_ITEM);
+  if (!hasCredentials) return storage()?.removeItem(TOKEN_ITEM);
+  permissions().then(({ user }) => setText(byId('sign-out'), `Sign out ${user}`), () => {});
 }
 
 async function signIn() {
@@ -69,7 +42,7 @@ async function signIn() {
     ? `Bearer ${fromText(token)}`
     : `Basic ${btoa(fromText(`${user}:${password}`))}`;
   authorize(header);
-  await ask('members'); // open to any user and, unlike /auth, answered without a quorum
+  await ask('members'); // open to any user, and answered without a quorum
   if (token) storage()?.setItem(TOKEN_ITEM, token);
   useCredentials(header);
   needsCredentials = false;

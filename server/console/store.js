@@ -1,6 +1,6 @@
 // Reads, watches and writes keys. Keys travel in parameters and bodies, never in a path, where the
 // browser would resolve "..".
-import { ask, send, statusOf } from './api.js';
+import { ask, send } from './api.js';
 import { fromText, toUrl } from './bytes.js';
 
 /** @import {ApiError} from './api.js' */
@@ -166,14 +166,4 @@ function explainFailedWrite(error, lease) {
       "key's own TTL. To write the key with a new TTL, use 'anchorctl put --ttl'.";
   }
   return `Nothing was changed: ${error.message}`;
-}
-
-/**
- * Returns whether the server refuses writes of the key to this user. Only root can read roles, so
- * this sends a transaction whose write is in the branch that never runs.
- * @param {Bytes} key
- */
-export function isReadOnly(key) {
-  const body = { failure: [{ ...keyFields(key), op: 'put', value: '' }] };
-  return ask('txn', { body }).then(() => false, (error) => statusOf(error) === 403);
 }

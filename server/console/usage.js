@@ -3,6 +3,7 @@ import { ask } from './api.js';
 import { escaped, toUrl, unescaped } from './bytes.js';
 import { byId, element, messageOf, onSubmit, setChildren, setText, shareCell } from './dom.js';
 import { amount, grouped } from './format.js';
+import { permissions } from './permissions.js';
 import { currentRoute, linkTo } from './route.js';
 import { decoded } from './store.js';
 
@@ -37,6 +38,9 @@ async function count(signal) {
   setText(byId('usage-note'), '');
   setText(byId('usage-state'), 'counting');
   try {
+    if (!(await permissions()).allowsList(currentRoute().prefix)) {
+      throw new Error('Enter a prefix that you may read.');
+    }
     /** @type {{revision: number, total: Folder, folders: Folder[], omitted: number}} */
     const { revision, total, folders, omitted } = (await ask(target, { timeoutMs: 30000 })).json;
     if (signal.aborted) return;

@@ -45,9 +45,8 @@ test('offers what the rights allow, and keeps typed text across a sign-in', asyn
   const server = await startGuardedServer(t);
   const page = await openConsole(t, server);
   await signIn(page, { User: 'shop', Password: PASSWORD });
-  await shows(page, '#verdict', /lacks the right monitor/);
+  await shows(page, '#verdict', /lacks the monitor permission/);
   await shows(page, '#list-note', /^Enter a prefix that you may read: app\/ config\/$/);
-  assert.doesNotMatch(await server.ctl('events'), /lacks the right read/);
   assert.equal(await page.evaluate(() => sessionStorage.length), 0);
 
   await page.getByRole('link', { name: 'config/', exact: true }).click();
@@ -59,6 +58,7 @@ test('offers what the rights allow, and keeps typed text across a sign-in', asyn
   await page.selectOption('#history-versions', { index: 1 });
   assert(await page.isHidden('#history-restore'));
   await press(page, 'Close');
+  assert.doesNotMatch(await server.ctl('events'), /refused/);
 
   await page.getByLabel('Prefix').fill('app/');
   await page.getByRole('link', { name: 'app/stock' }).click();

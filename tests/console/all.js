@@ -2,6 +2,7 @@
 import { after } from 'node:test';
 import { browser } from './browser.js';
 import './cluster_test.js';
+import './incidents_test.js';
 import './keys_test.js';
 import './load_test.js';
 import './access_test.js';

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes the pictures of docs/operate/console.md. Needs chromium, nodejs, npm, pngquant,
+# Makes the pictures of console.md and incidents.md. Needs chromium, nodejs, npm, pngquant,
 # fonts-inter and fonts-dejavu-core, and in the build directory anchorctl and launcher.
 #
 #   docs/operate/console/pictures.sh build
@@ -12,4 +12,5 @@ programs=${1:?usage: pictures.sh BUILD-DIRECTORY}
 pictures=$(dirname "$0")
 npm ci --prefix "$pictures/../../../tests/console" --ignore-scripts --no-audit --no-fund
 node "$pictures/scenes.mjs" "$programs"
+node "$pictures/incident_scenes.mjs" "$programs"
 pngquant --force --strip --nofs --ext .png 96 "$pictures"/*.png

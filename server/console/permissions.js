@@ -1,0 +1,67 @@
+// Reads what the user may do. The console asks for nothing else, since each refusal goes into the
+// audit log.
+import { ask } from './api.js';
+import { decoded } from './store.js';
+
+/** @import {Bytes} from './bytes.js' */
+/** @typedef {{prefix?: string, from?: string, to?: string, key_encoding?: string}} Keys */
+/** A range of keys, without its end. @typedef {{start: Bytes, end: Bytes}} KeyRange */
+
+// Sorts after every byte.
+const BEYOND = '\u0100';
+const FRESH_MS = 2000;
+
+/** @param {Keys} keys @returns {KeyRange} */
+function rangeOf({ prefix, from = '', to, key_encoding }) {
+  const start = decoded(prefix ?? from, key_encoding);
+  if (prefix !== undefined) return { start, end: start + BEYOND };
+  return { start, end: to === undefined ? BEYOND : decoded(to, key_encoding) };
+}
+
+class Permissions {
+  /**
+   * @param {{enabled: boolean, user?: string, rights?: string[], read?: Keys[],
+   *   write?: Keys[]}} answer of GET /auth
+   */
+  constructor({ enabled, user, rights = [], read = [], write = [] }) {
+    const all = !enabled || rights.includes('root');
+    this.user = user ?? '';
+    this.monitors = all || rights.includes('monitor') || rights.includes('operate');
+    this.read = (all ? [{}] : read).map(rangeOf);
+    this.write = (all ? [{}] : write).map(rangeOf);
+  }
+
+  /** @param {'read' | 'write'} action @param {Bytes} key */
+  allows(action, key) {
+    return this[action].some(({ start, end }) => start <= key && key < end);
+  }
+
+  /** @param {Bytes} prefix */
+  allowsList(prefix) {
+    // The ranges ascend, and several may cover a prefix together.
+    const reached = this.read.reduce((at, { start, end }) =>
+      (start <= at && at < end ? end : at), prefix);
+    return reached >= prefix + BEYOND;
+  }
+
+  readablePrefixes() {
+    return this.read.map(({ start }) => start).filter((start) => this.allowsList(start));
+  }
+}
+
+/** @type {{answer: Promise<Permissions>, at: number} | null} */
+let last = null;
+
+/** Call when the credentials have changed. */
+export function forgetPermissions() {
+  last = null;
+}
+
+/** Returns the user's permissions, or throws an ApiError. It needs no quorum. */
+export function permissions() {
+  if (!last || performance.now() - last.at > FRESH_MS) {
+    const answer = ask('auth?consistency=stale').then(({ json }) => new Permissions(json));
+    last = { answer, at: performance.now() };
+  }
+  return last.answer;
+}

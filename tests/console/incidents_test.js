@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { gunzipSync } from 'node:zlib';
+import { assertAccessible, browser, openConsole, shows } from './browser.js';
+import { eventually, scratch, startCluster } from './servers.js';
+
+test('marks a kill in the console and in the page of a report, where text stays text', async (t) => {
+  const [server] = await startCluster(t, 1);
+  await eventually(async () => assert.match(await server.ctl('events', '--since', '1h'), /lead/));
+  await server.kill();
+  await server.start();
+  await eventually(async () => assert.match(await server.ctl('report'), /killed/));
+
+  const page = await openConsole(t, server, '#incidents');
+  await page.getByLabel('Three days').check();
+  await shows(page, '.incidents li', /n1 was killed/);
+  assert.ok(await page.locator('.marks i').first().isVisible());
+  await page.locator('.incidents button').first().click();
+  await shows(page, '.members [aria-disabled="false"]', 'Zoom out');
+  await assertAccessible(page);
+
+  const name = '</script><img src=x><!--';
+  const [file, html] = ['bug.jsonl', 'incidents.html'].map((each) => join(scratch, each));
+  await server.ctl('report', '--bug-report', `${file}.gz`);
+  writeFileSync(file, String(gunzipSync(readFileSync(`${file}.gz`))).replaceAll('n1', name));
+  await server.ctl('report', file, '--html', html);
+  const report = await browser.newPage();
+  t.after(() => report.close());
+  await report.goto(`file://${html}`);
+  await shows(report, '.lane h3', name);
+  assert.equal(await report.locator('img').count(), 0);
+});
