@@ -21,6 +21,7 @@ std::span<const VerbFamily> verb_families() {
       {"The cluster", top_verbs},
       {"The cluster", load_verbs},
       {"The cluster", events_verbs},
+      {"The cluster", report_verbs},
       {"Access control and TLS", auth_verbs},
       {"Access control and TLS", user_verbs},
       {"Access control and TLS", role_verbs},

@@ -50,6 +50,7 @@ Verbs log_verbs();
 Verbs export_verbs();
 Verbs import_verbs();
 Verbs events_verbs();
+Verbs report_verbs();
 Verbs bench_verbs();
 Verbs demo_verbs();
 Verbs completion_verbs();

@@ -12,3 +12,6 @@ target_link_libraries(bench_watch_load PRIVATE CLI11::CLI11 anchor_warnings)
 
 add_executable(bench_failover EXCLUDE_FROM_ALL failover.cc)
 target_link_libraries(bench_failover PRIVATE anchor_cluster anchor_warnings)
+
+add_executable(bench_write_records EXCLUDE_FROM_ALL write_records.cc)
+target_link_libraries(bench_write_records PRIVATE anchor_io anchor_warnings)

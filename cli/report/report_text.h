@@ -1,0 +1,20 @@
+#pragma once
+
+#include <string>
+
+#include "cli/report/evidence.h"
+#include "io/incidents/incident.h"
+
+namespace anchor::cli {
+
+// Returns "n3 was not reached: ...", for example.
+std::string missing_record_text(const MissingRecord& missing);
+
+// Returns the incidents, with notes on the sources before those of the rules.
+incidents::Findings findings_in(const Evidence& evidence);
+
+// Returns the report for a terminal, in the local time zone. Control characters are escaped.
+std::string report_text(const Evidence& evidence, const incidents::Findings& findings);
+io::Json report_json(const Evidence& evidence, const incidents::Findings& findings);
+
+}  // namespace anchor::cli

@@ -1,0 +1,142 @@
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/files/sink.h"
+#include "cli/report/bug_report_file.h"
+#include "cli/report/evidence_sources.h"
+#include "cli/report/report_page.h"
+#include "cli/report/report_text.h"
+#include "cli/verbs/cluster_view.h"
+#include "cli/verbs/verbs.h"
+#include "io/monitor/format.h"
+
+namespace anchor::cli {
+namespace {
+
+class ReportVerb final : public Verb {
+ public:
+  VerbHelp help() const override {
+    return {"report", "show the incidents of the last days, and their likely causes",
+            "anchorctl report --since 12h\n"
+            "anchorctl report --since 'yesterday 22:00' --until 06:00 --html night.html\n"
+            "anchorctl report data/node1 data/node2         from stopped servers\n"
+            "anchorctl report --bug-report bug.jsonl.gz     a file without your data\n"
+            "anchorctl report bug.jsonl.gz                  reads such a file"};
+  }
+  void declare(Arguments& arguments) override {
+    arguments.words("sources", "FILE|DIR",
+                    "data directories, or one file for a bug report (default: ask all members)",
+                    sources_);
+    arguments.parsed("--since", "TIME",
+                     "such as 12h, 'yesterday 22:00' or '2026-03-01 14:30' (default: a day before "
+                     "the end; all that directories or a file have)",
+                     checked_report_time, typed_.since);
+    arguments.parsed("--until", "TIME", "the end of the period (default: now)", checked_report_time,
+                     typed_.until);
+    arguments.text("--html", "FILE", "write a page with charts, which needs no server", page_);
+    arguments.text("--bug-report", "FILE",
+                   "write records, versions, options and status, without keys, values, "
+                   "credentials, messages or clients' names",
+                   bug_report_);
+  }
+  Result<void> check(const GlobalOptions&) const override {
+    if (page_ == "" || bug_report_ == "") return failure("the name of a file is empty");
+    if (page_ && page_ == bug_report_) return failure("--html and --bug-report name the same file");
+    if (!reads_file()) return {};
+    std::error_code unknown;
+    if (bug_report_ && std::filesystem::exists(sources_[0], unknown))
+      return failure("--bug-report needs a cluster or data directories, not a file");
+    if (bug_report_ && sources_[0] == "-") return failure("--bug-report cannot read its input");
+    if (page_ && std::filesystem::equivalent(*page_, sources_[0], unknown))
+      return failure("--html would overwrite the file that is read");
+    return {};
+  }
+  bool asks_servers() const override { return sources_.empty(); }
+  ExitCode run(const Context& context) const override;
+
+ private:
+  bool reads_file() const {
+    std::error_code unknown;
+    return sources_.size() == 1 && !std::filesystem::is_directory(sources_[0], unknown);
+  }
+  std::expected<Evidence, Failure> gather(const Context& context) const;
+
+  std::vector<std::string> sources_;
+  TypedPeriod typed_;
+  std::optional<std::string> page_;
+  std::optional<std::string> bug_report_;
+};
+
+std::expected<Evidence, Failure> ReportVerb::gather(const Context& context) const {
+  const EvidenceWish wish{.period = typed_, .for_bug_report = bug_report_.has_value()};
+  if (reads_file()) return evidence_in_file(sources_[0], typed_, context.console);
+  if (!sources_.empty()) return evidence_in_directories(sources_, wish);
+  std::vector<RecordServer> servers;
+  for (NodeView& view : view_cluster(context)) {
+    RecordServer& server = servers.emplace_back(view.id, view.endpoint);
+    if (view.status && !view.foreign) {
+      server.status = *std::move(view.status);
+    } else {
+      const std::string place = view.endpoint.empty() ? "" : view.endpoint + ": ";
+      server.status =
+          std::unexpected(view.denial.value_or(unreachable(place + view.problem, view.tls_hint)));
+    }
+  }
+  return evidence_of_servers(servers, wish, context);
+}
+
+std::expected<void, Failure> write_report_file(const std::string& path, std::string_view bytes,
+                                               const Context& context) {
+  const bool to_output = is_standard_output(path);
+  auto sink = Sink::open(path, to_output, context.console);
+  if (!sink) return std::unexpected(sink.error());
+  Result<void> written = sink->append(bytes);
+  if (written) written = sink->finish();
+  if (!written) return std::unexpected(unwritable(written.error()));
+  if (!to_output) print_note("wrote " + path + ", " + monitor::amount(bytes.size()), context);
+  return {};
+}
+
+ExitCode ReportVerb::run(const Context& context) const {
+  const bool output_is_taken =
+      (page_ && is_standard_output(*page_)) || (bug_report_ && is_standard_output(*bug_report_));
+  if (output_is_taken && context.console.out_is_terminal) {
+    return report(
+        {ExitCode::kUsage, "standard output is a terminal", "redirect it, or name a file"},
+        context);
+  }
+  const auto evidence = gather(context);
+  if (!evidence) return report(evidence.error(), context);
+  const incidents::Findings findings = findings_in(*evidence);
+  if (output_is_taken) {
+    for (const std::string& note : findings.notes) print_note(note, context);
+  } else if (context.options.format == OutputFormat::kJson) {
+    print_json(report_json(*evidence, findings), context);
+  } else {
+    context.console.out << report_text(*evidence, findings) << std::flush;
+  }
+  if (page_) {
+    const std::string page = report_page(evidence->records, findings, evidence->period);
+    if (auto written = write_report_file(*page_, page, context); !written)
+      return report(written.error(), context);
+  }
+  if (!bug_report_) return ExitCode::kOk;
+  const auto bytes = bug_report_of(*evidence);
+  if (!bytes) {
+    return report({ExitCode::kFailed, "cannot write " + *bug_report_ + ": " + bytes.error().message,
+                   "choose a shorter period with --since and --until"},
+                  context);
+  }
+  const auto written = write_report_file(*bug_report_, *bytes, context);
+  return written ? ExitCode::kOk : report(written.error(), context);
+}
+
+}  // namespace
+
+Verbs report_verbs() {
+  return make_verbs<ReportVerb>();
+}
+
+}  // namespace anchor::cli
