@@ -66,7 +66,7 @@ def slow_disk(bed, truth, random):
 
 def full_disk(bed, truth, random):
     disk = bed.path(truth.member, ".volume")
-    left = random.choice([0, 1, 8])
+    left = random.choice([0, 1, 2])
     truth.strength = f"{left} MiB left"
     # Shrinking the volume needs no memory, unlike filling it. The server may grow meanwhile.
     while True:
