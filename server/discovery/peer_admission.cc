@@ -113,8 +113,9 @@ void PeerAdmission::on_connect_failed(const raft::ServerId& peer, const Error& e
 }
 
 void PeerAdmission::on_peer_unreachable(const raft::ServerId& peer) {
-  peer_failures_.end_grace(peer.name());
-  log_.warn("lost the connection to " + peer.name());
+  // The peer may only be restarting. If it stays away, the attempts to connect cause a warning.
+  peer_failures_.succeeded(peer.name());
+  log_.info("lost the connection to " + peer.name());
   if (node_ != nullptr) node_->take(PeerUnreachable{peer});
 }
 

@@ -31,10 +31,6 @@ class RetryLog {
   void warn_once(const std::string& subject, const std::string& message);
   // The subject's next failure begins a new grace period.
   void succeeded(const std::string& subject) { subjects_.erase(subject); }
-  // The subject's next failure is a warning, even if it was logged before.
-  void end_grace(const std::string& subject) {
-    subjects_[subject] = {.grace_ends = Instant::min()};
-  }
 
  private:
   struct Subject {

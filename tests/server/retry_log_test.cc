@@ -48,12 +48,9 @@ TEST_F(RetriedFailure, OnlySuccessBeginsNewGracePeriod) {
 }
 
 TEST_F(RetriedFailure, IsWarningImmediatelyWithoutGrace) {
-  failures_.failed("a", "down", start_);
-  failures_.end_grace("a");
-  failures_.failed("a", "down", start_);
   failures_.warn_once("b", "invalid");
   failures_.warn_once("b", "invalid");
-  EXPECT_EQ(new_lines(), "info down;warn down;warn invalid;");
+  EXPECT_EQ(new_lines(), "warn invalid;");
 }
 
 TEST_F(RetriedFailure, OfTlsIsOneWarningImmediately) {
