@@ -90,6 +90,7 @@ HttpService::Handlers Server::client_handlers() {
         .histogram("loop_lag_seconds",
                    "time for which the event loop was busy before it checked for new input")
         .add(turns_.lag());
+    sampler_.collect(metrics);
     tls_.certificates().collect(metrics);
     const NodeStatus::Repairs known = repairs();
     metrics
@@ -106,6 +107,15 @@ HttpService::Handlers Server::client_handlers() {
           .takeover = [this] { return phase_ ? phase_->status().takeover : std::nullopt; }};
 }
 
+Sampler::Handlers Server::sampler_handlers() {
+  const auto sampled = [this](record::Sample sample, std::vector<record::LeaderChange> changes) {
+    if (recorder_) recorder_->add(std::move(sample), std::move(changes), sampler_.now_ms());
+  };
+  return {.sampled = sampled,
+          .stops = [this] { return shutdown_.begun(); },
+          .repairs = [this] { return repairs().ongoing.has_value(); }};
+}
+
 // --- Running ------------------------------------------------------------------------------------
 
 bool Server::run(const std::function<void()>& listening) {
@@ -113,6 +123,10 @@ bool Server::run(const std::function<void()>& listening) {
   const bool listens = listen();
   if (listens) {
     if (listening) listening();
+    if (options_.record_bytes > 0)
+      recorder_.emplace(options_, id_, directory_, log_,
+                        [this](Metrics& metrics) { clients_.collect(metrics); });
+    sampler_.start();
     begin();
     tick_timer_.start(0ms, ClusterMonitor::kTickInterval);
     // Without waiting for a leader: servers that are started in turn would wait for each other.
@@ -205,6 +219,7 @@ void Server::tick() {
   if (node_ && node_->replica().data_age() && quota_.follow(now, node_->settings().quota_bytes))
     log_.warn(quota_.warning()->text + ": " + quota_.warning()->next);
   if (const auto diagnosis = clients_.diagnosis()) {
+    if (recorder_) recorder_->follow(*diagnosis);
     return service_manager_.alive(now, diagnosis->verdict());
   }
   service_manager_.alive(now, node_ ? "removed from the cluster" : *health().front().failure);
@@ -350,6 +365,8 @@ void Server::become_member(ResumeMember member) {
       .advertise = options_.advertise};
   node_ = std::make_unique<Node>(loop_.get(), options, directory_, std::move(opened), transport_,
                                  memory_, log_, node_handlers());
+  if (recorder_) recorder_->set_cluster_id(hex16(node_->raft().state().cluster_id.value()));
+  sampler_.set_node(*node_);
   admission_.set_node(*node_);
   clients_.set_node(*node_, transport_, directory_);
   if (const auto warning = lone_server_warning(options_, node_->raft().configuration()))
@@ -392,6 +409,7 @@ void Server::close() {
   signals_.reset();
   tls_.stop();
   tick_timer_.stop();
+  sampler_.stop();
   const auto close_ports = [this] {
     clients_.close([this] {
       transport_.close([this] {

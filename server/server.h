@@ -22,6 +22,8 @@
 #include "server/process/shutdown.h"
 #include "server/process/signals.h"
 #include "server/process/turns.h"
+#include "server/record/recorder.h"
+#include "server/record/sampler.h"
 #include "server/server_tls.h"
 #include "server/start/phase.h"
 #include "server/start/start_up.h"
@@ -44,6 +46,7 @@ class Server {
   ClientPort::Options client_port_options();
   HttpService::Handlers client_handlers();
   Node::Handlers node_handlers();
+  Sampler::Handlers sampler_handlers();
   Shutdown::Steps shutdown_steps();
 
   bool listen();
@@ -91,6 +94,8 @@ class Server {
   std::unique_ptr<Node> node_;
   std::unique_ptr<AddressChange> addresses_;
   std::optional<UnconfirmedCommit> unconfirmed_;
+  std::optional<Recorder> recorder_;  // from listening on, unless the record is off
+  Sampler sampler_{loop_.get(), clients_, memory_, log_, sampler_handlers()};
   Turns turns_;
   io::Timer tick_timer_;
   Shutdown shutdown_;

@@ -14,7 +14,14 @@
 namespace anchor::io {
 namespace {
 
-using Clock = std::chrono::steady_clock;
+Instant link_time() {
+  return Instant(
+      std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch()));
+}
+
+std::optional<Instant> older_call(std::optional<Instant> one, std::optional<Instant> other) {
+  return !one || (other && *other < *one) ? other : one;
+}
 
 }  // namespace
 
@@ -72,6 +79,9 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
     return call_count_ < options.calls_in_flight && bytes_in_flight_ < options.queue_bytes / 2;
   }
   std::size_t bytes_in_flight() const { return bytes_in_flight_; }
+  std::optional<Instant> unanswered_since() const {
+    return unanswered_.empty() ? report_asked_ : older_call(report_asked_, unanswered_.front());
+  }
 
   // Returns the incoming connection from the same process; null if none was accepted.
   PeerReception* reception() const {
@@ -89,17 +99,22 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
     bytes_in_flight_ += frames_bytes;
     // A call that waits may never return, so such calls take at most half of the room.
     const PeerTransportOptions& options = link_.context_.options;
-    request.setMayWait(expects_reply && call_count_ <= options.calls_in_flight / 2 &&
-                       bytes_in_flight_ <= options.queue_bytes / 4 && reception() != nullptr);
-    calls_.add(request.send().then([this, frames_bytes, sent = Clock::now()](auto&& results) {
+    const bool may_wait = expects_reply && call_count_ <= options.calls_in_flight / 2 &&
+                          bytes_in_flight_ <= options.queue_bytes / 4 && reception() != nullptr;
+    request.setMayWait(may_wait);
+    const Instant sent = link_time();
+    if (!may_wait) unanswered_.push_back(sent);
+    calls_.add(request.send().then([this, frames_bytes, sent, may_wait](auto&& results) {
       --call_count_;
       bytes_in_flight_ -= frames_bytes;
-      returned(results, std::chrono::duration_cast<Duration>(Clock::now() - sent));
+      if (!may_wait) unanswered_.pop_front();
+      returned(results, sent);
     }));
   }
 
   void ask_for_report(const PeerQuestion& question) {
-    if (std::exchange(awaits_report_, true)) return;
+    if (report_asked_) return;
+    report_asked_ = link_time();
     if (!welcome_.makes_reports) {
       // A call without messages shows whether the peer answers.
       return calls_.add(
@@ -116,14 +131,43 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
     }));
   }
 
+  void ask_for_record(const RecordQuestion& question) {
+    if (std::exchange(awaits_record_, true)) return;
+    auto request = peer_.recordRequest();
+    request.setFromMs(question.from_ms);
+    request.setUntilMs(question.until_ms);
+    request.setOffset(question.offset);
+    const auto take = [this, question](const RecordPart& part) {
+      awaits_record_ = false;
+      const PeerContext& context = link_.context_;
+      if (!context.closing) context.records->on_part(link_.peer_.name(), question, part);
+    };
+    calls_.add(request.send().then(
+        [take](capnp::Response<proto::Peer::RecordResults>&& results) {
+          const auto bytes = results.getBytes().asChars();
+          take({RecordPart::State{results.getState()}, std::string(bytes.begin(), bytes.end())});
+        },
+        [this, take](kj::Exception&& reason) {
+          if (reason.getType() != kj::Exception::Type::UNIMPLEMENTED)
+            return taskFailed(kj::mv(reason));
+          take({RecordPart::State::kOldVersion});
+        }));
+  }
+
  private:
   void reported(const std::optional<PeerReport>& report) {
-    awaits_report_ = false;
+    // All members ask each other for reports, so idle links are measured too.
+    const Instant now = link_time();
+    link_.traffic_.round_trips.add(now, now - *std::exchange(report_asked_, std::nullopt));
     if (!link_.context_.closing) link_.context_.reporter->on_report(link_.peer_, report);
   }
 
-  void returned(const proto::Peer::DeliverResults::Reader& results, Duration took) {
-    link_.taken_in(took - Duration(std::min<std::uint64_t>(results.getWaitedUs(), took.count())));
+  void returned(const proto::Peer::DeliverResults::Reader& results, Instant sent) {
+    const Instant now = link_time();
+    Duration took = now - sent;
+    took -= Duration(std::min<std::uint64_t>(results.getWaitedUs(), took.count()));
+    link_.traffic_.round_trips.add(now, took);
+    link_.taken_in(took);
     // Replies count only from a process that may send messages over its own connection.
     if (PeerReception* from = reception()) from->take_in(results.getReplies());
   }
@@ -180,7 +224,9 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
   kj::Own<kj::PromiseFulfiller<void>> call_failed_;
   kj::Promise<void> until_broken_ = nullptr;
   PeerHello welcome_;
-  bool awaits_report_ = false;
+  std::optional<Instant> report_asked_;  // until the answer
+  std::deque<Instant> unanswered_;       // when the calls were sent that may not wait
+  bool awaits_record_ = false;
   std::size_t call_count_ = 0;
   std::size_t bytes_in_flight_ = 0;
   kj::TaskSet calls_;
@@ -258,7 +304,7 @@ void PeerLink::failed(const std::string& reason) {
 
 void PeerLink::disconnected() {
   ANCHOR_ASSERT(connection_ == nullptr);
-  was_connected_ = false;
+  if (std::exchange(was_connected_, false) && first_ == nullptr) traffic_.lost_at = link_time();
   // Messages that waited this long are useless: their senders send them again.
   traffic_.unsent_count += queue_.size();
   queue_.clear();
@@ -276,6 +322,12 @@ Duration PeerLink::next_backoff() {
 
 bool PeerLink::takes_heartbeats() const {
   return connection_ != nullptr && connection_->welcome().takes_heartbeats;
+}
+
+std::optional<Instant> PeerLink::unanswered_since() const {
+  if (connection_ == nullptr) return std::nullopt;
+  return older_call(connection_->unanswered_since(),
+                    for_heartbeats_ ? for_heartbeats_->unanswered_since() : std::nullopt);
 }
 
 bool PeerLink::connected_without_tls() const {
@@ -330,6 +382,10 @@ void PeerLink::send(Bytes frame, const raft::MessageBody& body) {
 
 void PeerLink::ask_for_report(const PeerQuestion& question) {
   connection_->ask_for_report(question);
+}
+
+void PeerLink::ask_for_record(const RecordQuestion& question) {
+  connection_->ask_for_record(question);
 }
 
 void PeerLink::flush() {

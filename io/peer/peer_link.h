@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -37,12 +38,17 @@ class PeerLink final : private Flushable {
   void end_if_revoked(const TlsContext& tls);
   // How long messages took until the peer acknowledged them.
   const DurationHistogram& round_trips() const { return round_trips_; }
+  // Returns when the oldest call was sent that the peer should have answered immediately, by the
+  // steady clock; nullopt if there is none.
+  std::optional<Instant> unanswered_since() const;
   // Queues the frame of a message with this body.
   void send(Bytes frame, const raft::MessageBody& body);
   // Ends the back-off if the peer has started again, which would otherwise wait for this link.
   void peer_has_connected(raft::Boot boot);
   // Requires: connected().
   void ask_for_report(const PeerQuestion& question);
+  // Requires: connected().
+  void ask_for_record(const RecordQuestion& question);
 
  private:
   class Connection;

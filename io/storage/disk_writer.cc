@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "io/loop/loop_handles.h"
 #include "io/loop/uv_support.h"
 
 namespace anchor::io {
@@ -72,6 +73,7 @@ void DiskWriter::deliver() {
   for (const Duration duration : report.commits) {
     commits_.add(duration);
     all_commits_.add(duration);
+    slowest_commits_.add(loop_time(reported_.loop), duration);
     if (duration >= kSlowCommit) slow_commits_.push_back(Clock::now());
     if (slow_commits_.size() > kSlowCommitCount) slow_commits_.pop_front();
   }

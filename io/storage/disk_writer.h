@@ -17,6 +17,8 @@
 #include "core/raft/types/step.h"
 #include "io/monitor/duration_histogram.h"
 #include "io/monitor/recent_durations.h"
+#include "io/monitor/recent_peaks.h"
+#include "io/monitor/troubles.h"
 
 namespace anchor::io {
 
@@ -62,10 +64,11 @@ class DiskWriter {
   // How long commits took: the most recent ones, and all of them.
   const RecentDurations& commits() const { return commits_; }
   const DurationHistogram& all_commits() const { return all_commits_; }
+  const RecentPeaks& slowest_commits() const { return slowest_commits_; }  // by the loop's clock
   // Returns whether the p99 of commits is at least kSlowCommit, and several such commits have ended
   // in the minute before `now`. The p99 alone would stay high for as long as nothing is written.
   bool slow(Clock::time_point now) const;
-  static constexpr Duration kSlowCommit = 100ms;
+  static constexpr Duration kSlowCommit = monitor::kSlowSync;
   static constexpr std::size_t kSlowCommitCount = 5;
 
  private:
@@ -92,6 +95,7 @@ class DiskWriter {
   std::deque<Pending> pending_;
   RecentDurations commits_;
   DurationHistogram all_commits_;
+  RecentPeaks slowest_commits_;
   std::deque<Clock::time_point> slow_commits_;  // the newest kSlowCommitCount
 
   // Shared with the disk thread. Each thread holds the mutex only for a swap or an assignment.

@@ -130,6 +130,11 @@ void ClientPort::read_times(const std::function<void(const RequestTimes&)>& read
   read(context_.times);
 }
 
+RequestTimes::Period ClientPort::take_request_period() {
+  const auto lock = context_.lock_times();
+  return context_.times.take_period();
+}
+
 // --- Answers ------------------------------------------------------------------------------------
 
 void ClientPort::admit(std::uint64_t connection, Admission&& admission) {

@@ -52,6 +52,7 @@ class ClientPort final : public Responder {
   std::set<std::string> plain_hosts(std::size_t limit) const;
   // Calls `read` with the statistics of all requests. The I/O threads may have to wait meanwhile.
   void read_times(const std::function<void(const RequestTimes&)>& read);
+  RequestTimes::Period take_request_period();
   const io::GrpcCounts& grpc_counts() const { return grpc_counts_; }
 
   // Answers ClientHandler::authenticate().

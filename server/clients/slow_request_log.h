@@ -19,6 +19,7 @@ class SlowRequestLog {
     std::string user;
     CallCosts::Cost cost;
     Duration worked;  // an estimate
+    CallCosts::Waits waits;
   };
 
   // `log` must outlive this object.

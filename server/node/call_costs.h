@@ -19,6 +19,13 @@ class CallCosts {
   struct Cost {
     std::optional<KeyFolder> folder{};
     std::uint64_t work = 0;
+    Duration in_cluster{};  // from its turn on this server to its outcome
+    bool writes = false;
+  };
+  // What a call has waited for, beside its turn.
+  struct Waits {
+    Duration disk{};
+    Duration network{};
   };
 
   // Returns the entry of the call, which may be new. It is valid until the next such call.

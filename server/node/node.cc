@@ -9,8 +9,6 @@
 namespace anchor::server {
 namespace {
 
-constexpr Duration kNodeTick = 100ms;
-
 Replica::Options seeded(Replica::Options options) {
   options.seed = fresh_seed();
   return options;
@@ -59,7 +57,7 @@ Node::Node(uv_loop_t* loop, const Options& options, io::DataDirectory& directory
       peers_(replica_, transport, options.advertise),
       deadline_timer_(loop, [this] { due_ = true; }),
       tick_timer_(loop, [this] { tick(); }) {
-  tick_timer_.start(kNodeTick, kNodeTick);
+  tick_timer_.start(Standstills::kTick, Standstills::kTick);
   if (!raft().state().hard_state.log_end_unknown) remove_damaged_files();
 }
 
@@ -100,6 +98,8 @@ void Node::take_message(raft::Message&& message) {
       memory_.save_remedy() == SaveMemory::Remedy::kDropEntries) {
     return;
   }
+  const auto* vote = std::get_if<raft::RequestVote>(&message.body);
+  if (vote != nullptr && vote->transfer) leader_changes_.note_handover(vote->campaign_term);
   inputs_.emplace_back(std::in_place_type<PeerMessage>, std::move(message));
 }
 
@@ -153,6 +153,7 @@ void Node::step(Instant now) {
   if (had_leader || raft().leader()) leader_known_at_ = now;
   const Instant ended = boottime_now();
   meters_.stepped(replica_, output, now, ended);
+  leader_changes_.follow(raft(), output.events, now);
   if (replica_.sliced_work() > 0) requests_.costs().measured(replica_.sliced_work(), ended - now);
   peers_.follow_configuration(now);
   files_.follow_replica();
@@ -200,7 +201,7 @@ Result<void> Node::commit(std::span<const raft::PersistBatch> batches) {
 }
 
 void Node::follow(const raft::Event& event) {
-  log_.report(event, raft());
+  log_.report(event, raft(), standstills_);
   if (std::holds_alternative<raft::LogEndKnown>(event)) remove_damaged_files();
   if (const auto* damaged = std::get_if<raft::LogDamaged>(&event))
     handlers_.damage_found("entry " + std::to_string(damaged->index.value()) + " is unreadable");
@@ -244,11 +245,13 @@ void Node::arm_timer(Instant now) {
 }
 
 void Node::tick() {
+  const Instant now = boottime_now();
+  standstills_.tick(now);
   // The removal of this server was logged when it happened.
   if (!removed()) log_.report_no_leader(no_leader(), raft());
   clock_.tick();
   snapshots_.retry_postponed();
-  if (!files_.are_missing()) shrinker_.tick(boottime_now());
+  if (!files_.are_missing()) shrinker_.tick(now);
 }
 
 void Node::close(std::function<void()> closed) {

@@ -19,6 +19,7 @@
 #include "io/storage/disk_writer.h"
 #include "io/storage/log_reader.h"
 #include "io/storage/log_store.h"
+#include "server/node/leader_changes.h"
 #include "server/node/log_shrinker.h"
 #include "server/node/node_clock.h"
 #include "server/node/node_compression.h"
@@ -33,6 +34,7 @@
 #include "server/node/node_status.h"
 #include "server/node/step_meters.h"
 #include "server/process/server_log.h"
+#include "server/process/standstills.h"
 
 namespace anchor::server {
 
@@ -136,6 +138,9 @@ class Node {
   NodeCompression& compression() { return compression_; }
   const NodeMemory& memory() const { return memory_; }
   const StepMeters& meters() const { return meters_; }
+  const Standstills& standstills() const { return standstills_; }
+  LeaderChanges& leader_changes() { return leader_changes_; }
+  const LeaderChanges& leader_changes() const { return leader_changes_; }
   const io::LogStore& log_store() const { return *store_; }
   const io::DiskWriter& disk() const { return disk_; }
   const io::DiskRoomFound& disk_room() const { return disk_watch_.latest(); }
@@ -163,6 +168,8 @@ class Node {
   Instant leader_known_at_;  // when a leader was last known; at first, the start of this server
 
   StepMeters meters_{replica_};
+  Standstills standstills_{leader_known_at_};
+  LeaderChanges leader_changes_;
   NodeCompression compression_;
   NodeRequests requests_{inputs_, compression_, options_.request_timeout, options_.slow_request,
                          [this] { return raft::wait_for_change(raft().state()); }};

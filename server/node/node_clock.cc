@@ -6,13 +6,11 @@
 #include <utility>
 
 #include "io/monitor/format.h"
+#include "io/monitor/troubles.h"
 #include "server/process/system.h"
 
 namespace anchor::server {
 namespace {
-
-// Smaller differences and jumps are not reported.
-constexpr Duration kReportedClockError = 5s;
 
 // Returns the Unix time minus the Instant. `before` is an Instant that was read just now.
 Duration wall_clock_offset(Instant before) {
@@ -31,7 +29,7 @@ std::string clock_distance_text(Duration distance) {
 }
 
 std::optional<monitor::Warning> clock_warning(Duration ahead, const std::string& other) {
-  if (std::chrono::abs(ahead) < kReportedClockError) return std::nullopt;
+  if (std::chrono::abs(ahead) < monitor::kWrongClock) return std::nullopt;
   return monitor::Warning{
       "its clock is " + clock_distance_text(ahead) +
           (ahead > Duration() ? " ahead of " : " behind ") + other,
@@ -47,7 +45,7 @@ std::optional<WallClock> NodeClock::input_for(Instant now) {
   if (const auto known = clocks().own()) {
     const Duration jump = offset - *known;
     if (std::chrono::abs(jump) < kJitter) return std::nullopt;
-    if (std::chrono::abs(jump) >= kReportedClockError && jumps_.admits(now)) {
+    if (std::chrono::abs(jump) >= monitor::kWrongClock && jumps_.admits(now)) {
       log_.warn("the clock of this machine has jumped " + clock_distance_text(jump) +
                 (jump > Duration() ? " forward" : " back"));
     }

@@ -60,7 +60,8 @@ LogLimit NodeLog::campaign_limit() {
   return {kLines, kPeriod};
 }
 
-void NodeLog::report(const raft::Event& event, const raft::Raft& raft) {
+void NodeLog::report(const raft::Event& event, const raft::Raft& raft,
+                     const Standstills& standstills) {
   Fields fields;
   if (const auto* campaign = std::get_if<raft::CampaignStarted>(&event)) {
     // Without a quorum this server starts a pre-vote twice a second. report_no_leader() says why.
@@ -85,7 +86,17 @@ void NodeLog::report(const raft::Event& event, const raft::Raft& raft) {
   if (std::holds_alternative<raft::TransferStarted>(event)) hands_over_ = true;
   if (std::holds_alternative<raft::TransferFailed>(event)) hands_over_ = false;
   if (!handed_over) add_log_event(fields, event);
-  const std::string text = raft::describe(event);
+  std::string text = raft::describe(event);
+  if (std::holds_alternative<raft::LostLeadership>(event) && !handed_over) {
+    const Instant now = boottime_now();
+    const Duration timeout = raft.state().options.election_timeout;
+    if (const Duration stood = standstills.longest(now - 1s - 2 * timeout, now);
+        stood >= timeout / 2) {
+      fields.add("standstill_ms", static_cast<std::uint64_t>(stood / 1ms));
+      text +=
+          "; this server itself stood still for " + std::to_string(stood / 1ms) + " ms just before";
+    }
+  }
   if (std::holds_alternative<raft::StateDistrusted>(event) ||
       std::holds_alternative<raft::HistoriesContradict>(event)) {
     return log_.error(text, fields);

@@ -12,6 +12,7 @@
 #include "io/storage/disk_reserve.h"
 #include "server/process/log_events.h"
 #include "server/process/server_log.h"
+#include "server/process/standstills.h"
 
 namespace anchor::server {
 
@@ -26,7 +27,7 @@ class NodeLog {
   explicit NodeLog(Log& log) : log_(log) {}
 
   // Logs an event of the member's replica.
-  void report(const raft::Event& event, const raft::Raft& raft);
+  void report(const raft::Event& event, const raft::Raft& raft, const Standstills& standstills);
   // Logs why there is no leader: once a minute, and when the reason changes. Call with nullopt
   // while there is one.
   void report_no_leader(const std::optional<raft::NoLeader>& why, const raft::Raft& raft);

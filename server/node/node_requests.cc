@@ -1,5 +1,6 @@
 #include "server/node/node_requests.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "server/process/system.h"
@@ -22,8 +23,9 @@ RequestId NodeRequests::submit(RequestBody&& body, const Caller& caller, Outcome
   const bool writes = is_command || counts_as_write;
   if (writes) ++pending_writes_;
   const RequestId id(++last_id_);
-  pending_.insert(id.value(), {std::move(answered), writes, is_command, false, KeyFolder::of(body),
-                               caller.sender, *deadline_ - timeout_});
+  pending_.insert(id.value(),
+                  {std::move(answered), writes, is_command, false, deadline != *deadline_,
+                   KeyFolder::of(body), caller.sender, *deadline_ - timeout_});
   if (is_command) {
     kv::SharedDictionary dictionary = compression_.compress(std::get<kv::Command>(body).body);
     gatherer_.add({id, deadline, std::move(body), caller, std::move(dictionary)});
@@ -54,10 +56,24 @@ void NodeRequests::answer(Reply& reply, Instant now) {
   pending_.erase(reply.id.value());
   if (request.gathered) gatherer_.answered();
   if (request.writes) --pending_writes_;
-  if (request.writes && has_no_result(reply.outcome)) ++failed_writes_;
-  if (request.writes && !request.abandoned) note_write(reply.outcome, now);
+  if (has_no_result(reply.outcome)) {
+    if (request.writes) ++failed_writes_;
+    if (request.sender.connection != 0 && !request.abandoned && !request.waits_by_design)
+      ++failed_calls_;
+  }
+  if (request.writes && !request.abandoned) note_write(request, reply.outcome, now);
   note_cost(request, reply, now);
   request.answered(std::move(reply.outcome));
+}
+
+Duration NodeRequests::oldest_age(Instant now) {
+  Instant oldest = now;
+  if (pending_.size() == 0) return {};
+  pending_.for_each([&](std::uint64_t /*id*/, const Pending& request) {
+    if (request.sender.connection != 0 && !request.waits_by_design)
+      oldest = std::min(oldest, request.arrived);
+  });
+  return now - oldest;
 }
 
 void NodeRequests::note_cost(const Pending& request, const Reply& reply, Instant now) {
@@ -70,7 +86,9 @@ void NodeRequests::note_cost(const Pending& request, const Reply& reply, Instant
     overload_.note(WriteTrouble::kOverloaded, now);
   if (reply.work < kMuchWork && now - request.arrived < slow_) return;
   CallCosts::Cost& cost = costs_.of(request.sender);
-  cost = {request.folder, cost.work + reply.work};
+  cost = {request.folder, cost.work + reply.work,
+          cost.in_cluster + std::max(now - request.arrived - reply.queued, Duration()),
+          cost.writes || request.writes};
 }
 
 void NodeRequests::note_job(const Sender& sender, Duration queued, Duration worked) {
@@ -81,7 +99,7 @@ void NodeRequests::note_job(const Sender& sender, Duration queued, Duration work
 }
 
 // Shortages of disk and memory are reported as such, and not as trouble.
-void NodeRequests::note_write(const Outcome& outcome, Instant now) {
+void NodeRequests::note_write(const Pending& request, const Outcome& outcome, Instant now) {
   const auto* refused = std::get_if<NotApplied>(&outcome);
   if (refused != nullptr && refused->reason == Refusal::kOverloaded) {
     write_trouble_.note(WriteTrouble::kOverloaded, now);
@@ -89,6 +107,7 @@ void NodeRequests::note_write(const Outcome& outcome, Instant now) {
   const auto* applied = std::get_if<WriteApplied>(&outcome);
   if (applied != nullptr && std::holds_alternative<kv::OverQuota>(applied->result)) {
     write_trouble_.note(WriteTrouble::kOverQuota, now);
+    if (request.sender.connection != 0) ++failed_calls_;
   }
 }
 

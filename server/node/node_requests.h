@@ -65,6 +65,10 @@ class NodeRequests {
   bool is_overloaded(Instant now) const { return overload_.lasting(now).has_value(); }
   std::uint64_t pending_writes() const { return pending_writes_; }
   std::uint64_t failed_writes() const { return failed_writes_; }
+  // Returns how many requests of clients have failed for a cause in the cluster.
+  std::uint64_t failed_calls() const { return failed_calls_; }
+  // Returns the age of the oldest pending request of a client that does not wait by design.
+  Duration oldest_age(Instant now);
   const WriteTrouble& write_trouble() const { return write_trouble_; }
 
  private:
@@ -73,12 +77,13 @@ class NodeRequests {
     bool writes = false;
     bool gathered = false;
     bool abandoned = false;
+    bool waits_by_design = false;
     std::optional<KeyFolder> folder;
     Sender sender;
     Instant arrived;
   };
 
-  void note_write(const Outcome& outcome, Instant now);
+  void note_write(const Pending& request, const Outcome& outcome, Instant now);
   void note_cost(const Pending& request, const Reply& reply, Instant now);
 
   std::vector<Input>& inputs_;
@@ -93,6 +98,7 @@ class NodeRequests {
   WriteGatherer gatherer_;
   std::uint64_t pending_writes_ = 0;
   std::uint64_t failed_writes_ = 0;
+  std::uint64_t failed_calls_ = 0;
   WriteTrouble write_trouble_;
   WriteTrouble overload_;
   // By connection and call: whether the client may still listen.

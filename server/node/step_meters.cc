@@ -8,17 +8,19 @@ namespace anchor::server {
 void CommitTimes::follow(const raft::Raft& raft, Instant now) {
   const raft::Term term = raft.is_leader() ? raft.term() : raft::Term();
   const raft::Index last = raft.log().last().index;
-  if (term != term_) {
-    *this = CommitTimes();
+  if (term != term_ || last < last_) {
+    appended_.clear();
+    recent_ = {};
     term_ = term;
     last_ = last;
   }
-  if (term == raft::Term()) return;
   if (last > last_) appended_.emplace_back(last, now);
   last_ = last;
   for (; !appended_.empty() && appended_.front().first <= raft.commit_index();
        appended_.pop_front()) {
-    recent_.add(now - appended_.front().second);
+    const Duration took = now - appended_.front().second;
+    slowest_.add(now, took);
+    if (term != raft::Term()) recent_.add(took);
   }
 }
 
@@ -29,6 +31,7 @@ StepMeters::StepMeters(const Replica& replica)
 void StepMeters::stepped(const Replica& replica, const Output& output, Instant began,
                          Instant ended) {
   steps_.add(ended - began);
+  slowest_steps_.add(ended, ended - began);
   commits_.follow(replica.raft(), began);
   if (output.snapshot_save) snapshot_began_ = began;
   for (const raft::Event& event : output.events) take(event);

@@ -11,10 +11,11 @@
 #include "core/replica/replica.h"
 #include "io/monitor/duration_histogram.h"
 #include "io/monitor/recent_durations.h"
+#include "io/monitor/recent_peaks.h"
 
 namespace anchor::server {
 
-// Measures, on the leader, how long entries take from the append to the commit. The core does not
+// Measures how long entries take from the append to the commit. The core does not
 // measure durations itself.
 class CommitTimes {
  public:
@@ -24,6 +25,11 @@ class CommitTimes {
   // Returns the times in this term. Each step counts once, by its last entry. Empty while this
   // server does not lead.
   const io::RecentDurations& recent() const { return recent_; }
+  // Followers have these two as well.
+  const io::RecentPeaks& slowest() const { return slowest_; }
+  std::optional<Instant> pending_since() const {
+    return appended_.empty() ? std::nullopt : std::optional(appended_.front().second);
+  }
 
  private:
   raft::Term term_;  // zero: this server does not lead
@@ -31,6 +37,7 @@ class CommitTimes {
   // The last uncommitted entry of each step, and when it was appended.
   std::deque<std::pair<raft::Index, Instant>> appended_;
   io::RecentDurations recent_;
+  io::RecentPeaks slowest_;
 };
 
 // Counts and times the steps of a member's replica. Steps are frequent, so these are plain numbers,
@@ -45,6 +52,8 @@ class StepMeters {
   void snapshot_saved(Instant now);
 
   const io::RecentDurations& commits() const { return commits_.recent(); }
+  const CommitTimes& commit_times() const { return commits_; }
+  const io::RecentPeaks& slowest_steps() const { return slowest_steps_; }
   const io::DurationHistogram& steps() const { return steps_; }
   const io::DurationHistogram& snapshots() const { return snapshots_; }
   std::uint64_t leader_changes() const { return leader_changes_; }
@@ -66,6 +75,7 @@ class StepMeters {
   const raft::Index began_at_;
   CommitTimes commits_;
   io::DurationHistogram steps_;
+  io::RecentPeaks slowest_steps_;
   io::DurationHistogram snapshots_;
   std::optional<Instant> snapshot_began_;
   raft::Term led_term_;  // the newest term whose leader this server knew

@@ -12,6 +12,9 @@ void RequestTimes::answered(std::size_t kind, int status, Duration took) {
   const bool done = status == 200 || status == 304;
   if (done && asked.reads_keys) reads_.add(took);
   if (done && asked.writes_keys) writes_.add(took);
+  if (!done && status != 404 && status != 409 && status != 412) return;
+  if (asked.reads_keys) period_.reads.add(took);
+  if (asked.writes_keys) period_.writes.add(took);
 }
 
 void RequestTimes::collect(Metrics& metrics) const {

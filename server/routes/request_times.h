@@ -3,10 +3,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <utility>
 #include <vector>
 
 #include "core/base/time.h"
 #include "io/monitor/duration_histogram.h"
+#include "io/monitor/period_durations.h"
 #include "io/monitor/recent_durations.h"
 #include "server/process/metrics.h"
 #include "server/routes/routes.h"
@@ -17,6 +19,12 @@ namespace anchor::server {
 // request_kinds().
 class RequestTimes {
  public:
+  // The requests for keys that the store has answered, even with "not found" or a conflict.
+  struct Period {
+    io::PeriodDurations reads;
+    io::PeriodDurations writes;
+  };
+
   void answered(std::size_t kind, int status, Duration took);
   // Counts the answer to a request that was malformed or incomplete.
   void refused(std::size_t kind, int status) { ++answers_.at(kind).by_status[status]; }
@@ -24,6 +32,8 @@ class RequestTimes {
   // Durations of successful requests for keys.
   const io::RecentDurations& reads() const { return reads_; }
   const io::RecentDurations& writes() const { return writes_; }
+  // Returns the requests since the previous call.
+  Period take_period() { return std::exchange(period_, {}); }
 
   const std::vector<RequestKind>& kinds() const { return kinds_; }
   const io::DurationHistogram& durations(std::size_t kind) const {
@@ -42,6 +52,7 @@ class RequestTimes {
   std::vector<Answers> answers_ = std::vector<Answers>(kinds_.size());
   io::RecentDurations reads_;
   io::RecentDurations writes_;
+  Period period_;
 };
 
 }  // namespace anchor::server

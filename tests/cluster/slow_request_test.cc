@@ -53,6 +53,10 @@ TEST_P(SlowRequests, AreLoggedWithTheirOwnTraceAndWithoutData) {
   EXPECT_EQ(lines[0].at("method"), "PUT");
   EXPECT_EQ(lines[0].at("status"), 200);
   EXPECT_GE(lines[0].at("duration_ms"), 500);
+  EXPECT_GT(lines[0].at("disk_ms"), 0);
+  EXPECT_EQ(lines[0].value("queue_ms", 0) + lines[0].value("disk_ms", 0) +
+                lines[0].value("network_ms", 0),
+            lines[0].at("waiting_ms"));
   EXPECT_TRUE(lines[0].value("client", "").starts_with("127.0.0.1:"));
   EXPECT_EQ(lines[0].at("trace_id"), kTraceId);
   EXPECT_EQ(lines[0].at("span_id"), kSpanId);

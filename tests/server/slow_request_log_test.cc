@@ -36,6 +36,7 @@ TEST_F(LogOfSlowRequests, SkipsRoutesThatAreSlowByDesign) {
   for (int i = 0; i < 25; ++i) add(HttpMethod::kPost, "/lock/a");
   add(HttpMethod::kPost, "/snapshot");
   add(HttpMethod::kGet, "/backup");
+  add(HttpMethod::kPost, "/v3/lock/lock");
   EXPECT_EQ(line_count(), 0U);
   add(HttpMethod::kDelete, "/lock/a");
   EXPECT_EQ(line_count(), 1U);

@@ -1,0 +1,77 @@
+#include "server/record/cause_log.h"
+
+#include <algorithm>
+#include <string>
+
+#include "io/storage/disk_writer.h"
+#include "server/process/log_events.h"
+
+namespace anchor::server {
+namespace {
+
+// Shorter standstills and single syncs are only in the record and the metrics.
+constexpr std::uint64_t kLoggedStandstillUs = 500'000;
+constexpr std::uint64_t kLoggedSyncUs = 1'000'000;
+
+void add_known_ms(Fields& fields, std::string_view name, io::HostDelays::Count us) {
+  if (us) fields.add(name, *us / 1000);
+}
+
+std::string standstill_cause(std::uint64_t us, const io::HostDelays& host) {
+  // Throttling also counts as a wait for a processor, and swapping as one for the disk.
+  if (host.throttled_us >= us / 2) return "its control group was throttled; raise its CPU limit";
+  if (host.run_queue_us >= us / 2)
+    return "it waited for a processor; reduce the load on its machine";
+  if (host.memory_pressure_us >= us / 2 || (host.major_faults >= 100U && host.swapped_bytes > 0U))
+    return "it probably waited for memory; check for swapping, and its memory limit";
+  return "the cause is unknown; check whether its process or machine was paused, or a disk hung";
+}
+
+}  // namespace
+
+void CauseLog::report(const record::Sample& sample, const io::HostDelays& host, Instant now) {
+  report_standstill(sample, host, now);
+  report_disk(sample, host, now);
+}
+
+void CauseLog::report_standstill(const record::Sample& sample, const io::HostDelays& host,
+                                 Instant now) {
+  const std::uint64_t us = sample[record::Figure::kStandstillUs];
+  if (us < kLoggedStandstillUs || !standstills_.admits(now)) return;
+  const std::uint64_t cpu_us = sample[record::Figure::kStandstillCpuUs];
+  const bool busy = cpu_us >= us / 2;
+  Fields fields;
+  fields.add("event", busy ? log_event::kLoopBusy : log_event::kStandstill);
+  fields.add("duration_ms", us / 1000).add("cpu_ms", cpu_us / 1000);
+  add_known_ms(fields, "run_queue_ms", host.run_queue_us);
+  add_known_ms(fields, "throttled_ms", host.throttled_us);
+  if (host.major_faults) fields.add("major_faults", *host.major_faults);
+  if (host.swapped_bytes) fields.add("swapped_bytes", *host.swapped_bytes);
+  add_known_ms(fields, "cpu_pressure_ms", host.cpu_pressure_us);
+  add_known_ms(fields, "memory_pressure_ms", host.memory_pressure_us);
+  add_known_ms(fields, "io_pressure_ms", host.io_pressure_us);
+  if (const auto count = standstills_.take_left_out(now); count > 0) fields.add("left_out", count);
+  const std::string length = std::to_string(us / 1000) + " ms: ";
+  log_.warn(busy ? "the event loop was busy for " + length +
+                       "look for costly requests with 'anchorctl clients'"
+                 : "this server stood still for " + length + standstill_cause(us, host),
+            fields);
+}
+
+void CauseLog::report_disk(const record::Sample& sample, const io::HostDelays& host, Instant now) {
+  const std::uint64_t ended_us = sample[record::Figure::kSlowestSyncUs];
+  const std::uint64_t us = std::max(ended_us, sample[record::Figure::kOldestSyncUs]);
+  const bool lasts =
+      sample[record::Figure::kSlowDisk] != 0 && Duration(us) >= io::DiskWriter::kSlowCommit;
+  if ((us < kLoggedSyncUs && !lasts) || !slow_syncs_.admits(now)) return;
+  Fields fields;
+  fields.add("event", log_event::kSlowDisk).add("duration_ms", us / 1000);
+  add_known_ms(fields, "io_pressure_ms", host.io_pressure_us);
+  if (const auto count = slow_syncs_.take_left_out(now); count > 0) fields.add("left_out", count);
+  log_.warn(std::string("the disk is slow: a sync ") +
+                (us == ended_us ? "took " : "is still pending after ") + std::to_string(us / 1000) +
+                " ms; check the disk, and what else uses it",
+            fields);
+}
+
+}  // namespace anchor::server

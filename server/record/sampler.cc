@@ -1,0 +1,181 @@
+#include "server/record/sampler.h"
+
+#include <sys/resource.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "server/process/system.h"
+#include "server/record/node_figures.h"
+
+namespace anchor::server {
+namespace {
+
+Duration cpu_time_of_thread() {
+  rusage used{};
+  ::getrusage(RUSAGE_THREAD, &used);
+  return std::chrono::seconds(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
+         Duration(used.ru_utime.tv_usec + used.ru_stime.tv_usec);
+}
+
+}  // namespace
+
+Sampler::Sampler(uv_loop_t* loop, HttpService& clients, const MemoryWatch& memory, Log& log,
+                 Handlers handlers)
+    : clients_(clients),
+      memory_(memory),
+      handlers_(std::move(handlers)),
+      log_(log),
+      timer_(loop, [this] { tick(); }) {}
+
+void Sampler::start() {
+  runs_ = true;
+  start_timer();
+  began_ = ticked_;
+}
+
+void Sampler::set_node(Node& node) {
+  node_ = &node;
+  // Making the node is not a standstill. And this timer now shares its wake-ups with the node's.
+  if (runs_) start_timer();
+}
+
+void Sampler::start_timer() {
+  ticked_ = boottime_now();
+  cpu_at_tick_ = cpu_time_of_thread();
+  timer_.start(Standstills::kTick, Standstills::kTick);
+}
+
+void Sampler::stop() {
+  if (!std::exchange(runs_, false)) return;
+  timer_.stop();
+  const Instant now = boottime_now();
+  measure_loop(now);
+  follow_conditions(now);
+  if (ended_) await_host(now);
+  end_sample(now);
+  publish({}, now);
+}
+
+void Sampler::tick() {
+  const Instant now = boottime_now();
+  measure_loop(now);
+  follow_conditions(now);
+  if (ended_) await_host(now);
+  if (ended_ || now - began_ < 1s - Standstills::kTick / 2) return;
+  end_sample(now);
+  host_.ask();
+  ticks_waited_ = 0;
+}
+
+void Sampler::measure_loop(Instant now) {
+  using record::Figure;
+  const Duration cpu = cpu_time_of_thread();
+  const Duration used = cpu - std::exchange(cpu_at_tick_, cpu);
+  const Duration gap = now - std::exchange(ticked_, now);
+  const Duration late = std::max(gap - Standstills::kTick, Duration());
+  lateness_.add(late);
+  current_[Figure::kLoopCpuUs] += figure_us(used);
+  if (figure_us(late) <= current_[Figure::kStandstillUs]) return;
+  current_[Figure::kStandstillUs] = figure_us(late);
+  current_[Figure::kStandstillCpuUs] = figure_us(late * (100 * std::min(used, gap) / gap) / 100);
+}
+
+void Sampler::follow_conditions(Instant now) {
+  using record::Figure;
+  if (handlers_.stops()) current_[Figure::kStopping] = 1;
+  if (handlers_.repairs()) current_[Figure::kRepairing] = 1;
+  if (node_ == nullptr) {
+    current_[Figure::kLeaderless] = 1;
+    return;
+  }
+  note_conditions(*node_, now, current_);
+  for (const LeaderChanges::Change& change : node_->leader_changes().take()) {
+    if (change.leader.empty()) current_[Figure::kLeaderless] = 1;
+    if (change.leader == node_->raft().state().self.id.name()) current_[Figure::kLeads] = 1;
+    changes_.push_back({.time_ms = unix_ms_at(change.time),
+                        .term = change.term.value(),
+                        .leader = change.leader,
+                        .campaigns = change.campaigns,
+                        .handed_over = change.handed_over});
+  }
+}
+
+// Moves the current sample to `ended_`, or extends the one that is there.
+void Sampler::end_sample(Instant now) {
+  using record::Figure;
+  record::Sample sample = std::exchange(current_, {});
+  sample.end_ms = unix_ms_at(now);
+  sample.length_ms = std::max<std::uint64_t>(io::ceil_ms(now - began_), 1);
+  const RequestTimes::Period requests = clients_.http().take_request_period();
+  sample[Figure::kWrites] = requests.writes.count();
+  sample[Figure::kWriteP99Us] = figure_us(requests.writes.p99());
+  sample[Figure::kSlowestWriteUs] = figure_us(requests.writes.longest());
+  sample[Figure::kReads] = requests.reads.count();
+  sample[Figure::kReadP99Us] = figure_us(requests.reads.p99());
+  sample[Figure::kSlowestReadUs] = figure_us(requests.reads.longest());
+  sample[Figure::kResidentBytes] = memory_.resident_bytes();
+  if (node_ != nullptr) {
+    const std::uint64_t syncs = node_->disk().commits().count();
+    const std::uint64_t failures = node_->requests().failed_calls();
+    sample[Figure::kSyncs] = syncs - std::exchange(syncs_, syncs);
+    sample[Figure::kFailedRequests] = failures - std::exchange(failures_, failures);
+    add_node_figures(*node_, began_, now, sample);
+    // A leader that stands still from now on may have been replaced by the next tick.
+    note_conditions(*node_, now, current_);
+  }
+  began_ = now;
+  if (ended_) return ended_->merge(sample);
+  ended_ = std::move(sample);
+}
+
+void Sampler::await_host(Instant now) {
+  constexpr int kMostTicks = 9;
+  const auto reading = host_.take();
+  if (!reading) {
+    if (++ticks_waited_ == kMostTicks) publish({}, now);
+    return;
+  }
+  // A standstill that has delayed the reading is in its counters, and so belongs to this sample.
+  if (reading->ended - began_ > Standstills::kTick) end_sample(now);
+  publish(reading->delays, now);
+}
+
+void Sampler::publish(const io::HostDelays& host, Instant now) {
+  using record::Figure;
+  record::Sample sample = *std::exchange(ended_, std::nullopt);
+  sample[Figure::kRunQueueUs] = host.run_queue_us.value_or(0);
+  sample[Figure::kThrottledUs] = std::min(host.throttled_us.value_or(0), sample.length_ms * 1000);
+  sample[Figure::kMajorFaults] = host.major_faults.value_or(0);
+  sample[Figure::kCpuPressureUs] = host.cpu_pressure_us.value_or(0);
+  sample[Figure::kMemoryPressureUs] = host.memory_pressure_us.value_or(0);
+  sample[Figure::kIoPressureUs] = host.io_pressure_us.value_or(0);
+  sample[Figure::kSwappedBytes] = host.swapped_bytes.value_or(0);
+  sample[Figure::kKnowsThrottling] = host.throttled_us ? 1 : 0;
+  sample[Figure::kKnowsPressure] =
+      host.cpu_pressure_us && host.memory_pressure_us && host.io_pressure_us ? 1 : 0;
+  // Until this server is a member, nobody waits for its loop.
+  if (node_ != nullptr) log_.report(sample, host, now);
+  handlers_.sampled(std::move(sample), std::exchange(changes_, {}));
+}
+
+std::uint64_t Sampler::now_ms() const {
+  return unix_ms_at(boottime_now());
+}
+
+std::uint64_t Sampler::unix_ms_at(Instant time) const {
+  if (node_ != nullptr) {
+    if (const auto& reading = node_->raft().state().wall_clocks.reading())
+      return figure_us(reading->offset + time.time_since_epoch()) / 1000;
+  }
+  const auto wall = std::chrono::system_clock::now().time_since_epoch();
+  return figure_us(std::chrono::duration_cast<Duration>(wall) - (boottime_now() - time)) / 1000;
+}
+
+void Sampler::collect(Metrics& metrics) const {
+  metrics.histogram("standstill_seconds", "lateness of a timer that is due ten times a second")
+      .add(lateness_);
+}
+
+}  // namespace anchor::server
