@@ -114,7 +114,7 @@ TEST_F(Compatibility, RollingUpgradeAndDowngradeFailNoRequest) {
   }
   ASSERT_NO_FATAL_FAILURE(replace_program(cluster, leader, built, clients));
   // Downgrades one server, which then follows and leads newer servers. Its directory has a record.
-  ASSERT_TRUE(eventually([&] {
+  ASSERT_TRUE(cluster::eventually([&] {
     std::error_code missing;
     return !std::filesystem::is_empty(leader.data_directory() + "/record", missing) && !missing;
   }));
