@@ -31,7 +31,7 @@ bench_usage() {
                            run anchor and etcd on slow links, disks and processors, and compare
                            anchor with the simulator's prediction; needs root
   bench history            measure the memory and time that a long history costs
-  bench report             measure the records of five busy members over three days, and their report
+  bench report             measure three days of records of five busy members, and their report
   bench build              only build the programs build/bench_*
 
 --help after a measurement explains it. For those with servers, anchor's options follow "--",

@@ -4,11 +4,11 @@
 #include <sstream>
 
 #include "cli/report/bug_report_file.h"
-#include "cli/report/report_page.h"
+#include "cli/report/incident_page.h"
 #include "core/base/assert.h"
 #include "io/incidents/incident.h"
 #include "io/incidents/symptoms.h"
-#include "io/record/record_codec.h"
+#include "io/record/record_blocks.h"
 #include "io/record/record_reader.h"
 
 namespace anchor {
@@ -16,7 +16,7 @@ namespace {
 
 void check_report(std::span<const record::Record> records, record::Period period) {
   const incidents::Findings findings = incidents::find_incidents(records, period);
-  ANCHOR_ASSERT(!cli::report_page(records, findings, period).empty());
+  ANCHOR_ASSERT(!cli::incident_page(records, findings, period).empty());
 }
 
 void check_blocks(std::string_view bytes) {

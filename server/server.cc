@@ -109,7 +109,7 @@ HttpService::Handlers Server::client_handlers() {
 
 Sampler::Handlers Server::sampler_handlers() {
   const auto sampled = [this](record::Sample sample, std::vector<record::LeaderChange> changes) {
-    if (recorder_) recorder_->add(std::move(sample), std::move(changes), sampler_.now_ms());
+    if (record_) record_->add(std::move(sample), std::move(changes), sampler_.now_ms());
   };
   return {.sampled = sampled,
           .stops = [this] { return shutdown_.begun(); },
@@ -124,8 +124,8 @@ bool Server::run(const std::function<void()>& listening) {
   if (listens) {
     if (listening) listening();
     if (options_.record_bytes > 0)
-      recorder_.emplace(options_, id_, directory_, log_,
-                        [this](Metrics& metrics) { clients_.collect(metrics); });
+      record_.emplace(options_, id_, directory_, log_,
+                      [this](Metrics& metrics) { clients_.collect(metrics); });
     sampler_.start();
     begin();
     tick_timer_.start(0ms, ClusterMonitor::kTickInterval);
@@ -219,7 +219,7 @@ void Server::tick() {
   if (node_ && node_->replica().data_age() && quota_.follow(now, node_->settings().quota_bytes))
     log_.warn(quota_.warning()->text + ": " + quota_.warning()->next);
   if (const auto diagnosis = clients_.diagnosis()) {
-    if (recorder_) recorder_->follow(*diagnosis);
+    if (record_) record_->follow(*diagnosis);
     return service_manager_.alive(now, diagnosis->verdict());
   }
   service_manager_.alive(now, node_ ? "removed from the cluster" : *health().front().failure);
@@ -365,7 +365,7 @@ void Server::become_member(ResumeMember member) {
       .advertise = options_.advertise};
   node_ = std::make_unique<Node>(loop_.get(), options, directory_, std::move(opened), transport_,
                                  memory_, log_, node_handlers());
-  if (recorder_) recorder_->set_cluster_id(hex16(node_->raft().state().cluster_id.value()));
+  if (record_) record_->set_cluster_id(hex16(node_->raft().state().cluster_id.value()));
   sampler_.set_node(*node_);
   admission_.set_node(*node_);
   clients_.set_node(*node_, transport_, directory_);

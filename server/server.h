@@ -22,7 +22,7 @@
 #include "server/process/shutdown.h"
 #include "server/process/signals.h"
 #include "server/process/turns.h"
-#include "server/record/recorder.h"
+#include "server/record/record_keeper.h"
 #include "server/record/sampler.h"
 #include "server/server_tls.h"
 #include "server/start/phase.h"
@@ -94,7 +94,7 @@ class Server {
   std::unique_ptr<Node> node_;
   std::unique_ptr<AddressChange> addresses_;
   std::optional<UnconfirmedCommit> unconfirmed_;
-  std::optional<Recorder> recorder_;  // from listening on, unless the record is off
+  std::optional<RecordKeeper> record_;  // from listening on, unless the record is off
   Sampler sampler_{loop_.get(), clients_, memory_, log_, sampler_handlers()};
   Turns turns_;
   io::Timer tick_timer_;

@@ -186,9 +186,9 @@ class CheckedFields {
     return *negative >= -kMostMs ? *negative : invalid<std::int64_t>(name);
   }
   std::string text(std::string_view name) const {
-    constexpr std::size_t kMostBytes = 1024;
+    constexpr std::size_t kMostFieldBytes = 1024;
     const auto found = get<std::string_view>(name);
-    return found.size() <= kMostBytes ? std::string(found) : invalid<std::string>(name);
+    return found.size() <= kMostFieldBytes ? std::string(found) : invalid<std::string>(name);
   }
   template <typename Enum>
   Enum word(std::string_view name, std::span<const std::string_view> words) const {

@@ -6,7 +6,7 @@
 #include "cli/files/sink.h"
 #include "cli/report/bug_report_file.h"
 #include "cli/report/evidence_sources.h"
-#include "cli/report/report_page.h"
+#include "cli/report/incident_page.h"
 #include "cli/report/report_text.h"
 #include "cli/verbs/cluster_view.h"
 #include "cli/verbs/verbs.h"
@@ -118,7 +118,7 @@ ExitCode ReportVerb::run(const Context& context) const {
     context.console.out << report_text(*evidence, findings) << std::flush;
   }
   if (page_) {
-    const std::string page = report_page(evidence->records, findings, evidence->period);
+    const std::string page = incident_page(evidence->records, findings, evidence->period);
     if (auto written = write_report_file(*page_, page, context); !written)
       return report(written.error(), context);
   }

@@ -27,6 +27,12 @@ enum class Cause : std::uint8_t {
   kRestart,
   kRollingRestart,
   kHandOver,
+  kUnreachable,  // down, frozen or cut off: the member's record does not tell
+  kOverload,     // by many clients
+  kLongLog,
+  kOverQuota,
+  kDamage,
+  kStateDiffers,
 };
 
 // Returns "slow_disk", for example.
@@ -36,7 +42,7 @@ struct Incident {
   record::Period period{};
   std::string effect{};  // what clients noticed: "no writes for 0.6 s; node2 took over from node1"
   Cause cause = Cause::kUnknown;
-  bool planned = false;                 // an operator has asked for it
+  bool planned = false;                 // a restart on request, or a handover
   std::vector<std::string> members{};   // where the cause was; empty if that is unknown
   std::string client{};                 // for kGreedyClient: "user alice"
   std::vector<std::string> evidence{};  // lines: the cause, then what was normal or is missing

@@ -13,6 +13,7 @@
 #include "io/monitor/format.h"
 #include "io/monitor/quota_advice.h"
 #include "io/monitor/slowness.h"
+#include "io/monitor/troubles.h"
 
 namespace anchor::monitor {
 namespace {
@@ -20,18 +21,6 @@ namespace {
 constexpr const char* kCheckNetwork =
     "check the network between them, and their addresses in 'anchorctl member list'";
 constexpr const char* kWhenStatesDiffer = "see 'When states differ' in docs/operate/emergencies.md";
-
-using Names = std::vector<std::string>;
-
-// Returns "n1", "n1 and n2" or "n1, n2 and n3".
-std::string listed(const Names& names) {
-  std::string list;
-  for (std::size_t i = 0; i < names.size(); ++i) {
-    if (i > 0) list += i + 1 == names.size() ? " and " : ", ";
-    list += names[i];
-  }
-  return list;
-}
 
 // Returns whether the server has committed writes that the leader's log contradicts.
 bool contradicts(const Node& node) {
@@ -363,17 +352,14 @@ class Examination {
   void look_at_disks() {
     const Shortage full = shortage_of(&Status::short_of_disk);
     if (full.nodes.empty()) return;
-    const bool one = full.nodes.size() == 1;
-    add(full.tone(),
-        (one ? "the disk of " : "the disks of ") + listed(full.nodes) + (one ? " is" : " are") +
-            " nearly full" + full.effect(),
+    add(full.tone(), full_disk_text(full.nodes, Tense::kPresent) + full.effect(),
         "free disk space there, or delete keys; no server needs a restart");
   }
 
   void look_at_memory() {
     const Shortage full = shortage_of(&Status::short_of_memory);
     if (full.nodes.empty()) return;
-    add(full.tone(), "the memory of " + listed(full.nodes) + " is nearly full" + full.effect(),
+    add(full.tone(), full_memory_text(full.nodes, Tense::kPresent) + full.effect(),
         "delete keys, or raise the memory limit there");
   }
 
@@ -386,9 +372,7 @@ class Examination {
       client = node.status->overloaded_by;
     }
     if (overloaded.empty()) return;
-    add(Tone::kWarning,
-        listed(overloaded) + (overloaded.size() == 1 ? " is" : " are") +
-            " overloaded; the heaviest client is " + client,
+    add(Tone::kWarning, overload_text(overloaded, client, Tense::kPresent),
         "'anchorctl clients' shows what it does; slow it down, or give the servers faster disks or "
         "more processors");
   }

@@ -4,6 +4,8 @@
 #include <optional>
 #include <string>
 
+#include "io/monitor/troubles.h"
+
 namespace anchor::monitor {
 namespace {
 
@@ -20,7 +22,8 @@ std::optional<Finding> slow_link_finding(const Cluster& cluster) {
   std::string links;
   for (const Peer& peer : leader->status->peers) {
     const std::uint64_t round_trip_us = peer.round_trip_us.value_or(0);
-    if (round_trip_us <= timing.configured_timeout_ms * 1000 / 3 || !peer.reachable) continue;
+    if (!is_long_round_trip(round_trip_us, timing.configured_timeout_ms) || !peer.reachable)
+      continue;
     if (is_starved(cluster.node(peer.id))) continue;
     links += (links.empty() ? "" : ", ") + latency(round_trip_us) + " to " + peer.id;
   }
@@ -50,7 +53,7 @@ std::vector<Finding> slowness_findings(const Cluster& cluster) {
   for (const Node& node : cluster.nodes()) {
     if (!is_starved(&node)) continue;
     findings.push_back({Tone::kWarning,
-                        node.id + " is short of processor time: its timers are " +
+                        starved_text({node.id}, Tense::kPresent) + ": its timers are " +
                             latency(node.status->timing->loop_lag_us) + " late",
                         "raise its CPU limit, or find what else uses that machine"});
   }

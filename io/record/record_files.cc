@@ -5,7 +5,7 @@
 #include <filesystem>
 
 #include "core/base/text.h"
-#include "io/record/record_codec.h"
+#include "io/record/record_blocks.h"
 #include "io/storage/file.h"
 
 namespace anchor::record {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "core/base/arithmetic.h"
-#include "io/record/record_codec.h"
+#include "io/record/record_blocks.h"
 #include "io/record/record_files.h"
 #include "io/system/last_word.h"
 

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "io/record/record_codec.h"
+#include "io/record/record_blocks.h"
 #include "io/record/record_files.h"
 #include "io/record/record_reader.h"
 #include "io/system/last_word.h"

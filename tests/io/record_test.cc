@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "io/record/record_codec.h"
+#include "io/record/record_blocks.h"
 #include "io/record/record_files.h"
 #include "io/record/record_reader.h"
 #include "io/record/record_writer.h"

@@ -17,17 +17,17 @@ namespace anchor::server {
 
 // Keeps this server's record: gathers the samples, events, verdicts and metrics on the loop, and
 // hands them to the writer's thread.
-class Recorder {
+class RecordKeeper {
  public:
   using Collect = std::function<void(Metrics&)>;
 
   // Logs how the last run has ended. `directory` and `log` must outlive this object.
-  Recorder(const Options& options, const std::string& id, const io::DataDirectory& directory,
-           Log& log, Collect collect);
+  RecordKeeper(const Options& options, const std::string& id, const io::DataDirectory& directory,
+               Log& log, Collect collect);
   // Records that the server has stopped on request.
-  ~Recorder();
-  Recorder(const Recorder&) = delete;
-  Recorder& operator=(const Recorder&) = delete;
+  ~RecordKeeper();
+  RecordKeeper(const RecordKeeper&) = delete;
+  RecordKeeper& operator=(const RecordKeeper&) = delete;
 
   void set_cluster_id(std::string id) { cluster_id_ = std::move(id); }
   // Call about once a second. `now_ms` is by the clock of the sample's times.

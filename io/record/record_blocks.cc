@@ -1,4 +1,4 @@
-#include "io/record/record_codec.h"
+#include "io/record/record_blocks.h"
 
 #include <zstd.h>
 

@@ -1,11 +1,11 @@
-#include "cli/report/report_page.h"
+#include "cli/report/incident_page.h"
 
 #include "io/incidents/chart_data.h"
 
 namespace anchor::cli {
 
-std::string report_page(std::span<const record::Record> records,
-                        const incidents::Findings& findings, record::Period period) {
+std::string incident_page(std::span<const record::Record> records,
+                          const incidents::Findings& findings, record::Period period) {
   io::Json data{{"from_ms", period.from_ms},
                 {"until_ms", period.until_ms},
                 {"notes", findings.notes},
@@ -18,7 +18,7 @@ std::string report_page(std::span<const record::Record> records,
   for (const char each : data.dump(-1, ' ', false, io::Json::error_handler_t::replace))
     json += each == '<' ? "\\u003c" : std::string_view(&each, 1);
   constexpr std::string_view kPlace = "{data}";
-  std::string page(report_page_template());
+  std::string page(incident_page_template());
   return page.replace(page.find(kPlace), kPlace.size(), json);
 }
 

@@ -1,4 +1,4 @@
-#include "server/record/recorder.h"
+#include "server/record/record_keeper.h"
 
 #include <algorithm>
 #include <charconv>
@@ -73,8 +73,8 @@ std::map<std::string, double> values_in_metrics(std::string_view text) {
 
 }  // namespace
 
-Recorder::Recorder(const Options& options, const std::string& id,
-                   const io::DataDirectory& directory, Log& log, Collect collect)
+RecordKeeper::RecordKeeper(const Options& options, const std::string& id,
+                           const io::DataDirectory& directory, Log& log, Collect collect)
     : log_(log),
       collect_(std::move(collect)),
       sampled_ms_(io::unix_now_ms()),
@@ -91,18 +91,18 @@ Recorder::Recorder(const Options& options, const std::string& id,
   thread_.flush();
 }
 
-Recorder::~Recorder() {
+RecordKeeper::~RecordKeeper() {
   log_.set_exit_handler({});
   news_.ending = record::Ending::kStopped;
   hand_over();
 }
 
-std::uint64_t Recorder::time_of(Instant instant) const {
+std::uint64_t RecordKeeper::time_of(Instant instant) const {
   return sampled_ms_ + static_cast<std::uint64_t>((instant - sampled_at_) / 1ms);
 }
 
-void Recorder::add(record::Sample sample, std::vector<record::LeaderChange> changes,
-                   std::uint64_t now_ms) {
+void RecordKeeper::add(record::Sample sample, std::vector<record::LeaderChange> changes,
+                       std::uint64_t now_ms) {
   sampled_at_ = boottime_now();
   sampled_ms_ = now_ms;
   news_.samples.push_back(std::move(sample));
@@ -119,7 +119,7 @@ void Recorder::add(record::Sample sample, std::vector<record::LeaderChange> chan
     log_.warn("the record for 'anchorctl report' may get a gap: " + problem);
 }
 
-void Recorder::follow(const monitor::Diagnosis& diagnosis) {
+void RecordKeeper::follow(const monitor::Diagnosis& diagnosis) {
   const Instant now = boottime_now();
   const std::string_view health = monitor::name_of(diagnosis.health);
   if (health == verdict_.health &&
@@ -130,7 +130,7 @@ void Recorder::follow(const monitor::Diagnosis& diagnosis) {
   news_.verdicts = {verdict_};
 }
 
-void Recorder::hand_over() {
+void RecordKeeper::hand_over() {
   const RecentEvents& events = log_.events();
   record::Record news{.cluster_id = cluster_id_,
                       .dropped_events = minus_or_zero(events.first_id(), next_event_)};
