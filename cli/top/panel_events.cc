@@ -8,10 +8,10 @@ Style level_style(const std::string& level) {
   return level == "warn" ? kWarning : kFaint;
 }
 
-// Returns "14:02:07" for "2026-01-01T14:02:07.000Z".
-std::string time_of_day(const Event& event) {
-  constexpr std::size_t kDate = 11;
-  return event.time.size() < kDate + 8 ? event.time : event.time.substr(kDate, 8);
+// Returns "01-31 14:02:07" for "2026-01-31T14:02:07.000Z".
+std::string day_and_time(const Event& event) {
+  if (event.time.size() < 19) return event.time;
+  return event.time.substr(5, 5) + " " + event.time.substr(11, 8);
 }
 
 }  // namespace
@@ -28,9 +28,9 @@ void draw_events(const Area& area, const Model& model) {
     for (char& c : level) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
     const bool marked = model.view.panel == Panel::kEvents && first + row == chosen;
     if (marked) area.write(row, 0, area.caps().unicode ? "\u25b8" : ">", kAccent);
-    area.write(row, 2, time_of_day(event), kFaint);
-    area.write(row, 11, level, level_style(event.level));
-    int column = area.write(row, 17, event.node, kStrong);
+    area.write(row, 2, day_and_time(event), kFaint);
+    area.write(row, 17, level, level_style(event.level));
+    int column = area.write(row, 23, event.node, kStrong);
     column = area.write(row, column + 1, event.message);
     area.write(row, column + 1, event.fields, kFaint);
   }

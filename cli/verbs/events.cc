@@ -1,19 +1,23 @@
 #include <algorithm>
 #include <chrono>
 #include <future>
+#include <iterator>
 #include <optional>
 #include <string>
 #include <thread>
 #include <utility>
 #include <vector>
 
+#include "cli/backup/typed_time.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
 #include "cli/http/event_stream.h"
 #include "cli/http/http_exchange.h"
 #include "cli/http/verdict.h"
+#include "cli/verbs/event_lists.h"
 #include "cli/verbs/event_merger.h"
 #include "cli/verbs/verbs.h"
+#include "io/system/wall_clock.h"
 
 namespace anchor::cli {
 namespace {
@@ -51,11 +55,18 @@ void print_event(const Json& event, const Context& context) {
   context.console.out.flush();
 }
 
+Result<std::uint64_t> parse_events_since(const std::string& text) {
+  const std::uint64_t now_ms = io::unix_now_ms();
+  if (auto ago = backup::parse_typed_time(text + " ago", now_ms)) return ago;
+  return backup::parse_typed_time(text, now_ms);
+}
+
 class EventsVerb final : public Verb {
  public:
   VerbHelp help() const override {
     return {"events", "show the logs of the servers, merged by time",
             "anchorctl events --endpoints db1:10001,db2:10001,db3:10001\n"
+            "anchorctl events --since 12h               reads the servers' records\n"
             "anchorctl events -f                        continues with new lines, until Ctrl-C\n"
             "anchorctl events -o json | jq 'select(.level != \"info\")'"};
   }
@@ -64,31 +75,19 @@ class EventsVerb final : public Verb {
                    follow_);
     arguments.number("--from",
                      "begin with the event of this id on each server (default: all events)",
-                     {.low = 1}, from_);
+                     {.low = 1}, wish_.from);
+    arguments
+        .parsed("--since", "TIME",
+                "begin at this time, also before a restart: 12h, '2026-03-01 14:30'",
+                parse_events_since, wish_.since_ms)
+        .excludes("--from");
   }
   ExitCode run(const Context& context) const override;
 
  private:
-  // Returns the events of one node, in their original order.
-  std::expected<Json, Failure> list(const std::string& endpoint, const Context& context) const;
-
   bool follow_ = false;
-  std::uint64_t from_ = 0;
+  EventWish wish_;
 };
-
-std::expected<Json, Failure> EventsVerb::list(const std::string& endpoint,
-                                              const Context& context) const {
-  const HttpRequestOut request{.target = Target("/events").add("from", from_).text(),
-                               .headers = {"Accept: application/json"}};
-  const Duration timeout = context.options.timeout;
-  const auto reply = reply_or_failure(
-      judge(endpoint, request, context.client.ask(endpoint, request, {timeout, timeout})));
-  if (!reply) return std::unexpected(reply.error());
-  auto answer = json_of(*reply);
-  if (!answer) return std::unexpected(answer.error());
-  if (!answer->contains("events")) return std::unexpected(foreign_reply("events"));
-  return list_in(*answer, "events");
-}
 
 // Forwards the events of one node to the merger until the merger is closed. Reconnects when the
 // connection ends.
@@ -130,24 +129,24 @@ class Follower {
 };
 
 ExitCode EventsVerb::run(const Context& context) const {
-  std::vector<std::future<std::expected<Json, Failure>>> answers;
+  std::vector<std::future<std::expected<EventList, Failure>>> answers;
   for (const std::string& endpoint : context.options.endpoints) {
-    answers.push_back(std::async(std::launch::async, [&] { return list(endpoint, context); }));
+    answers.push_back(
+        std::async(std::launch::async, [&] { return list_events(endpoint, wish_, context); }));
   }
+  std::vector<EventList> lists;
   std::vector<Json> events;
   std::vector<std::uint64_t> next_ids;
   std::vector<Failure> failures;
   for (auto& answer : answers) {
-    std::uint64_t& next = next_ids.emplace_back(from_);
-    const auto found = answer.get();
+    auto found = answer.get();
+    next_ids.push_back(found ? found->next_id : wish_.from);
     if (!found) {
       failures.push_back(found.error());
       continue;
     }
-    for (const Json& event : *found) {
-      next = number_in(event, "id") + 1;
-      events.push_back(event);
-    }
+    std::ranges::move(std::exchange(found->events, {}), std::back_inserter(events));
+    lists.push_back(*std::move(found));
   }
   std::ranges::stable_sort(events, {}, [](const Json& event) { return text_in(event, "time"); });
   for (const Json& event : events) print_event(event, context);
@@ -159,6 +158,7 @@ ExitCode EventsVerb::run(const Context& context) const {
   for (const Failure& failure : failures) {
     print_note(failure.cause, context);
   }
+  for (const std::string& note : notes_on(lists)) print_note(note, context);
   if (!follow_) return ExitCode::kOk;
 
   EventMerger merger;
@@ -170,7 +170,7 @@ ExitCode EventsVerb::run(const Context& context) const {
   std::expected<Json, Failure> event;
   while (event && context.console.out) {
     event = merger.next();
-    if (event) print_event(*event, context);
+    if (event && wish_.includes(*event)) print_event(*event, context);
   }
   merger.close();
   return report(event ? output_failed() : event.error(), context);

@@ -54,6 +54,62 @@ TEST(Events, FailIfReplyIsNotFromNode) {
   EXPECT_EQ(run_cli({"events", "--endpoints", stranger.endpoint()}).code, ExitCode::kFailed);
 }
 
+CliResult events_since(const FakeNode& node) {
+  return run_cli(
+      {"events", "-o", "json", "--since", "2026-01-01T00:00:02Z", "--endpoints", node.endpoint()});
+}
+
+TEST(Events, SinceJoinsPagesOfRecordWithRecentEvents) {
+  const std::string first = event(9, "02.000", "n1");
+  const std::string second = event(9, "03.000", "n1");
+  const std::string third = event(10, "04.000", "n1");
+  FakeNode node([&](const io::HttpRequest& request) {
+    const std::string page = R"({"recorded":true,"dropped":7,"events":[)";
+    if (request.target == "/record/events?since=1767225602000")
+      return response(200, page + first + R"(],"next":1767225603000})");
+    if (request.target == "/record/events?since=1767225603000")
+      return response(200, page + second + R"(],"next":null})");
+    return events(second + "," + third);
+  });
+  const CliResult result = events_since(node);
+  EXPECT_EQ(result.out, first + "\n" + second + "\n" + third + "\n");
+  EXPECT_TRUE(result.error.contains("has dropped at least 7 of its events")) << result.error;
+}
+
+TEST(Events, SinceFallsBackToRecentEventsWithNote) {
+  for (const auto& [status, note] :
+       {std::pair(404, "an older version"), std::pair(200, "keeps no record"),
+        std::pair(503, "not sent")}) {
+    FakeNode node([code = status](const io::HttpRequest& request) {
+      if (request.target.starts_with("/record")) return response(code, R"({"recorded":false})");
+      return events(event(1, "01.999", "n1") + "," + event(2, "02.000", "n1"));
+    });
+    const CliResult result = events_since(node);
+    EXPECT_EQ(result.code, ExitCode::kOk);
+    EXPECT_EQ(result.out, event(2, "02.000", "n1") + "\n");
+    EXPECT_TRUE(result.error.contains(note)) << result.error;
+  }
+}
+
+TEST(Events, SinceNeedsTimeAndExcludesFrom) {
+  const std::string endpoint = "--endpoints=" + dead_endpoint();
+  EXPECT_EQ(run_cli({"events", endpoint, "--since", "soon"}).code, ExitCode::kUsage);
+  EXPECT_EQ(run_cli({"events", endpoint, "--since", "1h", "--from", "2"}).code, ExitCode::kUsage);
+  EXPECT_EQ(run_cli({"events", endpoint, "--since", "3d"}).code, ExitCode::kUnreachable);
+}
+
+TEST(Events, NameMembersThatAreNotShown) {
+  FakeNode first(events(""));
+  FakeNode second(FakeNode::Server{[](const io::HttpRequest& request) {
+    if (request.target != "/status") return events("");
+    return response(200, R"({"node_id":"n2","peers":[{"id":"n1","http_address":"db1:8001"}]})");
+  }});
+  EXPECT_EQ(run_cli({"events", "--endpoints", second.endpoint()}).error,
+            "note: the events of n1 (db1:8001) are not shown; only --endpoints are asked\n");
+  EXPECT_EQ(run_cli({"events", "--endpoints", first.endpoint() + "," + second.endpoint()}).error,
+            "");
+}
+
 // Accepts one line and then fails, like a full disk.
 class OneLine final : public std::stringbuf {
   std::streamsize xsputn(const char* text, std::streamsize size) override {
