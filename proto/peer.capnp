@@ -80,4 +80,8 @@ interface Peer {
   report @1 (fromEvent :UInt64, passwordsDigest :UInt64)
     -> (status :Text, members :Text, readiness :Text, events :Text, passwords :Data, clients :Text,
         backups :Text);
+
+  # Returns a part of the receiver's condensed record (io/peer/peer_records.h). Versions up to 0.4.0
+  # lack this method.
+  record @2 (fromMs :UInt64, untilMs :UInt64, offset :UInt64) -> (state :UInt8, bytes :Data);
 }

@@ -803,7 +803,9 @@ paths:
       operationId: getAccess
       tags: [access]
       summary: Returns whether access control is on, and the request's user
-      description: Any user may send this request. The read is linearizable.
+      description: Any user may send this request.
+      parameters:
+        - $ref: '#/components/parameters/AccessConsistency'
       responses:
         '200': {$ref: '#/components/responses/AccessStatus'}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -819,6 +821,8 @@ paths:
       operationId: headAccess
       tags: [access]
       summary: Returns the headers of the state of access control
+      parameters:
+        - $ref: '#/components/parameters/AccessConsistency'
       responses:
         '200': {$ref: '#/components/responses/JsonHead'}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -1261,6 +1265,71 @@ paths:
         - $ref: '#/components/parameters/LastEventId'
       responses:
         '200': {$ref: '#/components/responses/OperatorEvents'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /record:
+    get:
+      operationId: getRecord
+      tags: [cluster]
+      summary: Returns this server's record of a period
+      description: For `anchorctl report`. It needs no quorum.
+      parameters:
+        - $ref: '#/components/parameters/Since'
+        - $ref: '#/components/parameters/Until'
+      responses:
+        '200': {$ref: '#/components/responses/Record'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /record/events:
+    get:
+      operationId: getRecordedEvents
+      tags: [cluster]
+      summary: Returns the events in this server's record
+      description: Includes the events before a restart. It needs no quorum.
+      parameters:
+        - $ref: '#/components/parameters/Since'
+        - $ref: '#/components/parameters/Until'
+      responses:
+        '200': {$ref: '#/components/responses/RecordedEvents'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /record/history:
+    get:
+      operationId: getHistory
+      tags: [cluster]
+      summary: Returns the charts and incidents of all members
+      description: Waits up to 20 seconds for the members' records. It needs no quorum.
+      parameters:
+        - name: period
+          in: query
+          description: The length of the period, which ends now.
+          schema: {type: string, enum: [1h, 1d, 3d], default: 1h}
+      responses:
+        '200': {$ref: '#/components/responses/History'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -2002,6 +2071,21 @@ components:
         The last revision to show. The watch then ends with a `progress` event. Without `from`, it
         begins with the oldest change of the history.
       schema: {type: integer, minimum: 1}
+    AccessConsistency:
+      name: consistency
+      in: query
+      description: With `stale`, the server answers from its own data, and needs no quorum.
+      schema: {type: string, enum: [linearizable, stale], default: linearizable}
+    Since:
+      name: since
+      in: query
+      description: The start of the period, as a Unix time in milliseconds.
+      schema: {type: integer, minimum: 0}
+    Until:
+      name: until
+      in: query
+      description: The end of the period, as a Unix time in milliseconds.
+      schema: {type: integer, minimum: 0}
     FromEvent:
       name: from
       in: query
@@ -2476,6 +2560,24 @@ components:
       content:
         application/json:
           schema: {$ref: '#/components/schemas/Cluster'}
+    Record:
+      description: The record's files that cover the period. Empty if the server has none.
+      headers: *uncached
+      content:
+        application/octet-stream:
+          schema: {type: string}
+    RecordedEvents:
+      description: The earliest events of the period, about 1 MiB at most.
+      headers: *uncached
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/RecordedEvents'}
+    History:
+      description: What the members' records show. The answer is reused for 5 seconds.
+      headers: *uncached
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/History'}
     Clients:
       description: The load of each client.
       headers: *uncached
@@ -3108,6 +3210,44 @@ components:
         events:
           type: array
           items: {$ref: '#/components/schemas/OperatorEvent'}
+    RecordedEvents:
+      type: object
+      required: [events, dropped, next, recorded]
+      properties:
+        events:
+          type: array
+          items: {$ref: '#/components/schemas/OperatorEvent'}
+        dropped: {type: integer, description: The number of events that the record has left out.}
+        next: {type: [integer, 'null'], description: The value of `since` for the next page.}
+        recorded: {type: boolean, description: Whether the server keeps a record.}
+    History:
+      type: object
+      required: [from_ms, until_ms, charts, incidents, notes, missing]
+      properties:
+        from_ms: {$ref: '#/components/schemas/Number'}
+        until_ms: {$ref: '#/components/schemas/Number'}
+        charts:
+          description: For the console of the same version. Null if there is no record.
+          type: [object, 'null']
+          additionalProperties: true
+        incidents:
+          description: As in `anchorctl report -o json`.
+          type: array
+          items: {type: object, additionalProperties: true}
+        notes:
+          type: array
+          items: {type: string}
+        missing:
+          type: array
+          items:
+            type: object
+            required: [member, reason, text]
+            properties:
+              member: {type: string}
+              reason:
+                type: string
+                enum: [unreachable, old_version, no_record, unreadable, too_slow]
+              text: {type: string}
     OperatorEvent:
       description: Besides these fields, an event has fields of its own, such as `term` and `index`.
       type: object

@@ -17,8 +17,10 @@
 #include "core/raft/upkeep/member_records.h"
 #include "core/repair/repair_messages.h"
 #include "io/loop/uv_support.h"
+#include "io/monitor/recent_peaks.h"
 #include "io/net/name_cache.h"
 #include "io/peer/kj_event_port.h"
+#include "io/peer/peer_records.h"
 #include "io/peer/peer_schemes.h"
 #include "io/tls/tls_engine.h"
 
@@ -192,6 +194,9 @@ struct PeerTraffic {
   std::uint64_t sent_bytes = 0;
   std::uint64_t received_bytes = 0;
   std::uint64_t unsent_count = 0;  // dropped for lack of a connection, or of room
+  // These two are by the steady clock.
+  RecentPeaks round_trips{};
+  std::optional<Instant> lost_at{};  // when the connection last broke
 };
 
 // What the parts of a transport share. Must outlive them.
@@ -203,6 +208,7 @@ struct PeerContext {
   std::optional<PeerMembership> membership{};
   TlsPolicy tls{};
   PeerReporter* reporter = nullptr;
+  PeerRecords* records = nullptr;
   // Tells the transport that a member has connected.
   std::function<void(const PeerHello&)> welcomed{};
   // Servers that do not know this feature level are refused.

@@ -83,6 +83,18 @@ class PeerReception::Peer final : public CancellableServer<proto::Peer> {
     return kj::READY_NOW;
   }
 
+  kj::Promise<void> record(RecordContext context) override {
+    const PeerContext& shared = owner_->get().context_;
+    if (shared.records == nullptr || shared.closing) return kj::READY_NOW;
+    const auto asked = context.getParams();
+    const RecordPart part =
+        shared.records->own_part({asked.getFromMs(), asked.getUntilMs(), asked.getOffset()});
+    auto results = context.getResults();
+    results.setState(std::to_underlying(part.state));
+    results.setBytes(wire::as_data(part.bytes));
+    return kj::READY_NOW;
+  }
+
  private:
   kj::Promise<void> await_replies(PeerReception& reception, DeliverContext context) {
     context.releaseParams();

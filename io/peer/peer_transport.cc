@@ -194,8 +194,19 @@ const DurationHistogram* PeerTransport::round_trips(const raft::ServerId& peer) 
   return link == links_.end() ? nullptr : &link->second->round_trips();
 }
 
+std::optional<Instant> PeerTransport::unanswered_since(const raft::ServerId& peer) const {
+  const auto link = links_.find(peer);
+  return link == links_.end() ? std::nullopt : link->second->unanswered_since();
+}
+
 void PeerTransport::ask_for_report(const raft::ServerId& peer, const PeerQuestion& question) {
   if (connected(peer)) links_.at(peer)->ask_for_report(question);
+}
+
+bool PeerTransport::ask_for_record(const raft::ServerId& peer, const RecordQuestion& question) {
+  if (!connected(peer)) return false;
+  links_.at(peer)->ask_for_record(question);
+  return true;
 }
 
 void PeerTransport::call_found(const std::string& address, Bytes message, Duration timeout,

@@ -87,6 +87,8 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   bool answers_pings(const raft::ServerId& peer) const;
   // Returns how long messages took until the peer acknowledged them; null if it is not a peer.
   const DurationHistogram* round_trips(const raft::ServerId& peer) const;
+  // As in PeerLink.
+  std::optional<Instant> unanswered_since(const raft::ServerId& peer) const;
 
   const std::map<raft::ServerId, PeerTraffic>& traffic() const { return context_.traffic; }
 
@@ -95,6 +97,9 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   // Asks a peer for its report, unless it is not connected or has not answered the last request.
   // Requires: a reporter is set.
   void ask_for_report(const raft::ServerId& peer, const PeerQuestion& question);
+  // These two do the same for condensed records. The second returns whether the peer is connected.
+  void set_records(PeerRecords& records) { context_.records = &records; }
+  bool ask_for_record(const raft::ServerId& peer, const RecordQuestion& question);
 
   // Sends a message of the bootstrap protocol to the server at `address` ("host:port"). Calls
   // `answered` once, unless the transport is closed first.

@@ -372,6 +372,10 @@ io::HttpResponse render(const AccessRead& read, const AnswerOptions& options) {
     return render_named(read.access.users(), "user", wanted.name);
   if (wanted.subject == AccessAnswer::Subject::kRoles)
     return render_named(read.access.roles(), "role", wanted.name);
+  return render_own_access(read);
+}
+
+io::HttpResponse render_own_access(const AccessRead& read) {
   const kv::User* user = read.access.user_of(read.caller);
   OrderedJson json{{"enabled", read.access.enabled()},
                    {"feature_level", read.feature_level},

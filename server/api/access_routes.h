@@ -46,6 +46,10 @@ std::optional<ApiError> check_names(const AccessRequest& request, const kv::Stor
 // Completes the command with a new token if one is wanted, and with the hash of its password.
 ReplicaRequest with_secrets(AccessRequest request, const std::string& password_hash);
 
+// GET /auth?consistency=stale: the caller's permissions as this server knows them.
+struct OwnAccessRequest {};
+io::HttpResponse render_own_access(const AccessRead& read);
+
 io::HttpResponse render(const AccessRead& read, const AnswerOptions& options);
 io::HttpResponse render(const kv::AccessChanged& changed, const AnswerOptions& options);
 

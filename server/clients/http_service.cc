@@ -8,6 +8,7 @@
 #include "core/base/program_version.h"
 #include "io/loop/loop_handles.h"
 #include "io/monitor/quota_advice.h"
+#include "server/node/node_delays.h"
 #include "server/node/node_metrics.h"
 #include "server/process/system.h"
 
@@ -21,6 +22,7 @@ HttpService::HttpService(uv_loop_t* loop, const ClientPort::Options& port_option
       started_(boottime_now()),
       log_(log),
       handlers_(std::move(handlers)),
+      stored_record_(options.dir, options.record_bytes > 0),
       http_(loop, port_options, *this),
       passwords_(loop, options.etcd_limits),
       authenticator_(http_, passwords_, audit_, options,
@@ -47,7 +49,25 @@ HttpService::MemberParts::MemberParts(HttpService& service, Node& node,
       calls(service.loop_, node, service.http_, watches, snapshots, entries,
             std::bind_front(&HttpService::deny, &service)),
       monitor(node, transport, service.passwords_.known(), *service.backups_,
-              std::bind_front(&HttpService::report, &service)) {}
+              std::bind_front(&HttpService::report, &service)),
+      history(service.loop_, node.raft().state().self.id.name(), service.record_,
+              service.history_handlers(transport)) {
+  transport.set_records(history);
+}
+
+ClusterHistory::Handlers HttpService::history_handlers(io::PeerTransport& transport) {
+  const auto members = [this] {
+    std::vector<std::string> ids;
+    for (const monitor::Node& node : member_->monitor.cluster().nodes()) ids.push_back(node.id);
+    return ids;
+  };
+  return {.members = members,
+          .now_ms = [this] { return (node_->clock().cluster_time().now_s + 1) * 1000; },
+          .ask =
+              [&transport](const std::string& peer, const io::RecordQuestion& question) {
+                return transport.ask_for_record(raft::ServerId(peer), question);
+              }};
+}
 
 void HttpService::set_node(Node& node, io::PeerTransport& transport,
                            const io::DataDirectory& directory) {
@@ -60,7 +80,10 @@ void HttpService::set_node(Node& node, io::PeerTransport& transport,
 }
 
 void HttpService::tick() {
-  if (member_) member_->purges.tick();
+  if (!member_) return;
+  member_->purges.tick();
+  record_.tick(ClusterMonitor::kTickInterval);
+  member_->history.tick(ClusterMonitor::kTickInterval);
   if (!is_member()) return;
   member_->watches.set_data_age(node_->replica().data_age(), node_->raft().state().timeout);
   const Instant now = boottime_now();
@@ -106,7 +129,9 @@ void HttpService::answered_slowly(const io::HttpAnswered& request, Duration took
   if (node_ == nullptr) return slow_requests_.add(request, took, peer);
   CallCosts& costs = node_->requests().costs();
   const CallCosts::Cost cost = costs.of({0, request.connection, request.sequence});
-  slow_requests_.add(request, took, peer, {name_of(user), cost, costs.time_of(cost.work)});
+  slow_requests_.add(
+      request, took, peer,
+      {name_of(user), cost, costs.time_of(cost.work), NodeDelays(*node_, took).waits_of(cost)});
 }
 
 void HttpService::call_abandoned(io::HttpTicket ticket, bool may_listen) {
@@ -163,24 +188,29 @@ void HttpService::begin_drain() {
   draining_ = true;
   http_.begin_drain();
   events_.end();
+  record_.end();
   etcd_->begin_drain();
   if (!member_) return;
   member_->calls.end_waits();
   member_->purges.end();
+  member_->history.end();
 }
 
 void HttpService::close(std::function<void()> closed) {
   passwords_.stop();
   etcd_->stop();
-  if (!member_) return http_.close(std::move(closed));
+  const io::ClosePart close_record = [this](auto done) { record_.close(std::move(done)); };
+  const io::ClosePart close_http = [this](auto done) { http_.close(std::move(done)); };
+  if (!member_) return io::close_parts({close_record, close_http}, std::move(closed));
   member_->watches.stop();
   member_->calls.stop();
-  io::close_parts({[this](auto done) { member_->snapshots.close(std::move(done)); },
-                   [this](auto done) { member_->entries.close(std::move(done)); },
-                   [this](auto done) { member_->purges.close(std::move(done)); },
-                   [this](auto done) { backups_->close(std::move(done)); },
-                   [this](auto done) { http_.close(std::move(done)); }},
-                  std::move(closed));
+  io::close_parts(
+      {[this](auto done) { member_->snapshots.close(std::move(done)); },
+       [this](auto done) { member_->entries.close(std::move(done)); },
+       [this](auto done) { member_->purges.close(std::move(done)); },
+       [this](auto done) { backups_->close(std::move(done)); },
+       [this](auto done) { member_->history.close(std::move(done)); }, close_record, close_http},
+      std::move(closed));
 }
 
 void HttpService::handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& by,
@@ -279,6 +309,36 @@ void HttpService::answer(ClusterRequest request, io::HttpTicket ticket) {
                                        member_->monitor.history(), monitor::present_moment()));
 }
 
+// Servers that are not in a cluster have a record, too.
+void HttpService::answer(const RecordRequest& request, io::HttpTicket ticket) {
+  if (draining_ || http_.crowded(caller_)) {
+    return http_.respond(
+        ticket, render_error(draining_ ? shutting_down() : clients_too_slow(), ErrorStyle::kJson));
+  }
+  const auto respond = [this, ticket](auto&& found) {
+    http_.respond(ticket, render_record(std::forward<decltype(found)>(found)));
+  };
+  if (request.only_events) return record_.list_events(request.period, caller_.sender, respond);
+  record_.download(
+      request.period, caller_.sender, [this, ticket] { http_.resume(ticket); }, respond);
+}
+
+void HttpService::answer(HistoryRequest request, io::HttpTicket ticket) {
+  auto error = takes_no_requests();
+  if (!error && http_.crowded(caller_)) error = clients_too_slow();
+  if (error) return http_.respond(ticket, render_error(*error, ErrorStyle::kJson));
+  member_->history.take(request.length, caller_.sender, [this, ticket](auto body) {
+    http_.respond(ticket, render_history(std::move(body)));
+  });
+}
+
+void HttpService::answer(OwnAccessRequest /*request*/, io::HttpTicket ticket) {
+  if (const auto error = takes_no_requests())
+    return http_.respond(ticket, render_error(*error, ErrorStyle::kJson));
+  http_.respond(ticket,
+                render_own_access({node_->access(), node_->settings().feature_level, caller_}));
+}
+
 void HttpService::answer(ClientsRequest /*request*/, io::HttpTicket ticket) {
   if (!is_member()) return http_.respond(ticket, not_a_member());
   if (!node_->rights_known())
@@ -361,19 +421,24 @@ void HttpService::answer(const HealthRequest& request, io::HttpTicket ticket) {
   http_.respond(ticket, render_health(checks, request.excluded));
 }
 
-void HttpService::answer(MetricsRequest request, io::HttpTicket ticket) {
-  Metrics metrics;
+void HttpService::collect(Metrics& metrics, bool with_compression) {
   if (node_ != nullptr) {
     collect_metrics(*node_, member_->pump.size(), metrics);
-    // The ports of etcd's command line may ask for no credentials.
-    if (node_->rights_known() && !node_->access().check(caller_, kv::Right::kMonitor))
-      collect_compression_metrics(*node_, metrics);
+    if (with_compression) collect_compression_metrics(*node_, metrics);
   } else {
     collect_metrics_without_node(metrics);
   }
   http_.read_times([&](const RequestTimes& times) { times.collect(metrics); });
   if (is_member()) backups_->collect(metrics);
   handlers_.collect(metrics);
+}
+
+void HttpService::answer(MetricsRequest request, io::HttpTicket ticket) {
+  // The ports of etcd's command line may ask for no credentials.
+  const bool monitors = node_ != nullptr && node_->rights_known() &&
+                        !node_->access().check(caller_, kv::Right::kMonitor);
+  Metrics metrics;
+  collect(metrics, /*with_compression=*/monitors);
   if (request.with_etcd_series) {
     collect_etcd_series(node_, puts_, metrics);
     http_.read_times([&](const RequestTimes& times) {

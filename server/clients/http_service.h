@@ -21,7 +21,9 @@
 #include "server/node/node.h"
 #include "server/process/server_log.h"
 #include "server/routes/routes.h"
+#include "server/streams/cluster_history.h"
 #include "server/streams/purge_requests.h"
+#include "server/streams/stored_record.h"
 
 namespace anchor::server {
 
@@ -55,6 +57,10 @@ class HttpService final : public ClientHandler {
   void tick();
   // Returns the state of the cluster; nullopt unless this server is a member of one.
   std::optional<monitor::Diagnosis> diagnosis() const;
+  // Returns what /status shows, without the diagnosis.
+  NodeStatus status();
+  // Adds the metrics that a user with the `monitor` permission gets, without etcd's series.
+  void collect(Metrics& metrics) { collect(metrics, /*with_compression=*/true); }
   // Sends the output of a turn of the loop.
   void turn(Instant now);
   // Returns whether turn() has left work for the next turn.
@@ -79,6 +85,7 @@ class HttpService final : public ClientHandler {
     PurgeRequests purges;
     ReplicaCalls calls;
     ClusterMonitor monitor;
+    ClusterHistory history;
   };
 
   // ClientHandler:
@@ -123,6 +130,9 @@ class HttpService final : public ClientHandler {
   void answer(const RetireBackupRequest& request, io::HttpTicket ticket);
   void answer(const AccessRequest& request, io::HttpTicket ticket);
   void answer(ClusterRequest request, io::HttpTicket ticket);
+  void answer(const RecordRequest& request, io::HttpTicket ticket);
+  void answer(HistoryRequest request, io::HttpTicket ticket);
+  void answer(OwnAccessRequest request, io::HttpTicket ticket);
   void answer(ClientsRequest request, io::HttpTicket ticket);
   void answer(const kv::UsageQuery& request, io::HttpTicket ticket);
   void answer(const ConsoleRequest& request, io::HttpTicket ticket);
@@ -134,7 +144,8 @@ class HttpService final : public ClientHandler {
   ApiError deny(io::HttpTicket ticket, const Caller& caller, const kv::Denied& denied);
   // Returns an empty string if there is no such user.
   std::string name_of(UserId user) const;
-  NodeStatus status();
+  void collect(Metrics& metrics, bool with_compression);
+  ClusterHistory::Handlers history_handlers(io::PeerTransport& transport);
   io::PeerReport report(std::uint64_t from_event);
   bool is_member() const { return node_ != nullptr && !node_->removed(); }
   io::HttpResponse not_a_member() const;
@@ -151,7 +162,9 @@ class HttpService final : public ClientHandler {
   bool draining_ = false;
   Instant accounted_at_ = started_;
   std::optional<KnownBackups> backups_;  // set before member_, whose first report shows them
-  // These three outlive the answers that http_ holds.
+  const StoredRecord stored_record_;
+  // These four outlive the answers that http_ holds.
+  RecordReads record_{loop_, stored_record_};
   std::optional<MemberParts> member_;
   EventFeed events_{log_.events()};
   std::optional<etcd::Service> etcd_;

@@ -113,9 +113,7 @@ void PeerAdmission::on_connect_failed(const raft::ServerId& peer, const Error& e
 }
 
 void PeerAdmission::on_peer_unreachable(const raft::ServerId& peer) {
-  // The peer may only be restarting. If it stays away, the attempts to connect cause a warning.
-  peer_failures_.succeeded(peer.name());
-  log_.info("lost the connection to " + peer.name());
+  peer_failures_.lost(peer.name(), "lost the connection to " + peer.name(), now());
   if (node_ != nullptr) node_->take(PeerUnreachable{peer});
 }
 

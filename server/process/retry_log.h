@@ -31,6 +31,13 @@ class RetryLog {
   void warn_once(const std::string& subject, const std::string& message);
   // The subject's next failure begins a new grace period.
   void succeeded(const std::string& subject) { subjects_.erase(subject); }
+  // Reports the end of a connection, which begins a new grace period. The other side may only be
+  // restarting, so this is a warning only from the fourth time in five minutes on.
+  void lost(const std::string& subject, const std::string& message, Instant now) {
+    succeeded(subject);
+    const bool is_rare = losses_.try_emplace(subject, 3, 300s).first->second.admits(now);
+    is_rare ? log_.info(message) : log_.warn(message);
+  }
 
  private:
   struct Subject {
@@ -41,6 +48,7 @@ class RetryLog {
 
   Log& log_;
   std::map<std::string, Subject> subjects_;
+  std::map<std::string, LogLimit> losses_;
 };
 
 }  // namespace anchor::server

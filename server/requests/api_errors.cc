@@ -209,6 +209,12 @@ ApiError clients_too_slow() {
                      "the clients of this server read their answers too slowly; the request was "
                      "not applied");
 }
+ApiError record_busy() {
+  return unavailable("overloaded", "too many requests read this server's record; try again later");
+}
+ApiError record_unreadable(const std::string& why) {
+  return unavailable("not_ready", "cannot read the record: " + why + "; check this server's disk");
+}
 ApiError shutting_down() {
   return unavailable("not_ready", "this server is shutting down; the request was not applied");
 }

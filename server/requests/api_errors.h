@@ -74,6 +74,8 @@ std::string number_from(std::uint64_t low, std::uint64_t high = io::kLastNumber)
 ApiError no_leader();
 ApiError overloaded();
 ApiError clients_too_slow();
+ApiError record_busy();
+ApiError record_unreadable(const std::string& why);
 ApiError shutting_down();
 ApiError not_in_cluster();
 ApiError removed_from_cluster();

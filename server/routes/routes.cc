@@ -90,6 +90,13 @@ Parsed parse_metrics(const io::HttpRequest& request, const HttpTarget& /*target*
   return MetricsRequest{.with_etcd_series = request.port == io::HttpPort::kAsEtcd};
 }
 
+Parsed parse_own_access(const io::HttpRequest& request, const HttpTarget& target) {
+  if (target.parameters.empty() || target.parameters[0].value == "linearizable")
+    return by<parse_access_read>(request, target);
+  if (target.parameters[0].value == "stale") return OwnAccessRequest{};
+  return std::unexpected(bad_parameter("consistency must be linearizable or stale"));
+}
+
 template <auto change_parser>
 Parsed read_or(const io::HttpRequest& request, const HttpTarget& target) {
   const bool reads = (kReads & set_of(request.method)) != 0;
@@ -136,7 +143,7 @@ constexpr auto kRoutes = std::to_array<Route>({
     {"/backup", kGet, kBackup, by<parse_backup_request>},
     {"/backup/log", kGet, kBackup, by<parse_log_request>, {.parameter = "from"}},
     {"/backup/report", kPost | kDelete, kBackup, parse_report, kReportRules},
-    {"/auth", kReads, kUser, by<parse_access_read>},
+    {"/auth", kReads, kUserOrAsking, parse_own_access, {.parameter = "consistency"}},
     {"/auth/enable", kPost, kRootEvenIfOff, by<parse_access_switch>, kJsonRules},
     {"/auth/disable", kPost, kRoot, by<parse_access_switch>, kJsonRules},
     {kOwnPassword, kPost, kUserEvenIfOff, by<parse_own_change>, kJsonRules},
@@ -150,6 +157,9 @@ constexpr auto kRoutes = std::to_array<Route>({
     {"/status", kReads, kMonitor, always<StatusRequest{}>, {.answered_when_full = true}},
     {"/metrics", kReads, kMonitor, parse_metrics, {.answered_when_full = true}},
     {"/events", kGet, kMonitor, by<parse_events_request>, {.parameter = "from"}},
+    {"/record", kGet, kMonitor, by<parse_record_request>, {.parameter = kAnyParameter}},
+    {"/record/events", kGet, kMonitor, by<parse_record_request>, {.parameter = kAnyParameter}},
+    {"/record/history", kGet, kMonitor, by<parse_history_request>, {.parameter = "period"}},
     {"/cluster", kReads, kMonitor, by<parse_cluster_request>, {.parameter = "events_after"}},
     {"/clients", kReads, kMonitor, always<ClientsRequest{}>, {.answered_when_full = true}},
     {"/usage", kReads, kKeys, by<parse_usage_request>, {.parameter = kAnyParameter}},

@@ -17,9 +17,9 @@ using nlohmann::json;
 
 class Followed {
  public:
-  explicit Followed(const Cluster& cluster)
+  explicit Followed(const Cluster& cluster, const std::string& start = "--from=1")
       : path_(cluster.path_of("events")),
-        process_({"events", "-f", "-o", "json", "--endpoints", endpoints(cluster)}, path_,
+        process_({"events", "-f", start, "-o", "json", "--endpoints", endpoints(cluster)}, path_,
                  {.program = program_path("anchorctl")}) {}
 
   // Returns how many events of this node have this message.
@@ -68,6 +68,22 @@ TEST(EventsCommand, FollowsNodesAcrossRestarts) {
     EXPECT_TRUE(eventually([&] { return followed.count(node.id(), "started") == starts; }));
   }
   ASSERT_TRUE(cluster.wait_until_ready());
+  EXPECT_FALSE(followed.repeats_itself());
+}
+
+TEST(EventsCommand, SinceShowsEarlierRunsAndThenFollows) {
+  Cluster cluster(1);
+  ASSERT_TRUE(cluster.start());
+  Node& node = cluster[0];
+  const auto restart = [&] {
+    node.terminate();
+    return cluster.start();
+  };
+  ASSERT_TRUE(restart());
+  const Followed followed(cluster, "--since=1d");
+  EXPECT_TRUE(eventually([&] { return followed.count(node.id(), "started") == 2; }));
+  ASSERT_TRUE(restart());
+  EXPECT_TRUE(eventually([&] { return followed.count(node.id(), "started") == 3; }));
   EXPECT_FALSE(followed.repeats_itself());
 }
 

@@ -96,6 +96,9 @@ const std::vector<Row> kRows{
     {{"GET", "HEAD"}, "/status", kMonitor},
     {{"GET", "HEAD"}, "/metrics", kMonitor},
     {{"GET"}, "/events", kMonitor},
+    {{"GET"}, "/record", kMonitor},
+    {{"GET"}, "/record/events", kMonitor},
+    {{"GET"}, "/record/history", kMonitor},
     {{"GET", "HEAD"}, "/cluster", kMonitor},
     {{"GET", "HEAD"}, "/clients", kMonitor},
     {{"GET", "HEAD"}, "/usage?prefix=app/", kRead},
@@ -119,6 +122,7 @@ const std::vector<Row> kRows{
     {{"POST"}, "/transfer", kOperate, R"({"to": "<leader>"})"},
 
     {{"GET", "HEAD"}, "/auth", kAnyUser},
+    {{"GET"}, "/auth?consistency=stale", kAnyUser},
     {{"GET", "HEAD"}, "/auth/users", kOnlyRoot},
     {{"GET", "HEAD"}, "/auth/users/read", kOnlyRoot},
     {{"POST"}, "/auth/users/<name>", kOnlyRoot, "{}"},

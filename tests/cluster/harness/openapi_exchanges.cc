@@ -35,6 +35,8 @@ const Exchanges kWithoutCluster{
     {{kPost}, "/compression/retire", 503},
     {{kGet, kHead}, "/status", 200},
     {{kGet}, "/events", 200},
+    {{kGet}, "/record", 200},
+    {{kGet}, "/record/history", 503},
     {{kGet, kHead}, "/metrics", 200},
     {{kPost}, "/snapshot", 503},
     {{kPost}, "/purge", 503},
@@ -236,6 +238,9 @@ const Exchanges kAdministration{
     {{kGet}, "/events?from=1", 200, "Last-Event-ID: 1\r\n"},
     {{kGet}, "/events?from=1", 200, "Accept: text/event-stream\r\n", "", "follows leader"},
     {{kGet}, "/events?from=now", 400},
+    {{kGet}, "/record?since=1&until=9000000000000", 200},
+    {{kGet}, "/record/events?since=1&until=9000000000000", 200},
+    {{kGet}, "/record/history?period=3d", 200},
     {{kGet, kHead}, "/metrics", 200},
     {{kPost}, "/snapshot", 200},
     {{kGet}, "/backup", 200},
@@ -295,6 +300,7 @@ const Exchanges kOnLeader{
 
 const Exchanges kBelowFeatureLevel{
     {{kGet, kHead}, "/auth", 200},
+    {{kGet, kHead}, "/auth?consistency=stale", 200},
     {{kPut}, "/settings", 409, "", R"({"feature_level": 2})"},
     {{kPost}, "/auth/disable", 409},
     {{kPut, kPost, kDelete}, "/auth/users/a", 409, "", R"({"roles": []})"},
