@@ -24,8 +24,8 @@ struct Excerpt : Position {
   // storage::mark_of() the entry before the records, and of their last; empty if unknown.
   std::string previous_mark{};
   std::string last_mark{};
-  // The cluster's time, by the server or else by the records. Zero if the server does not know it
-  // yet, and nullopt if the server is too old to tell it.
+  // The cluster's time, by the server or else by the records. Zero if a later answer may tell it,
+  // and nullopt if the server and its log are too old for that.
   std::optional<std::uint64_t> cluster_ms{};
 };
 

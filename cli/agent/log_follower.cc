@@ -11,6 +11,7 @@
 #include "cli/http/answer.h"
 #include "cli/process/pause.h"
 #include "cli/snapshot/backup_download.h"
+#include "core/kv/types/capabilities.h"
 #include "core/storage/entry_mark.h"
 
 namespace anchor::cli::backup {
@@ -31,12 +32,13 @@ std::uint64_t level_in_reply(const HttpReplyIn& reply) {
 
 std::optional<std::uint64_t> cluster_ms_in(const HttpReplyIn& reply,
                                            const std::vector<raft::Entry>& entries) {
-  const auto told_s = number_header(reply, "Anchor-Time");
-  if (told_s && *told_s > 0) return *told_s * 1000;
+  // A server that knows no majority's time may have dated the log by its own clock.
+  if (const auto told_s = number_header(reply, "Anchor-Time")) return *told_s * 1000;
   for (const raft::Entry& entry : entries | std::views::reverse) {
     if (const std::uint64_t time_ms = logged_ms_of(entry); time_ms != 0) return time_ms;
   }
-  return told_s ? std::optional(*told_s) : std::nullopt;
+  if (kv::level_has(level_in_reply(reply), kv::Capability::kLoggedTime)) return 0;
+  return std::nullopt;
 }
 
 }  // namespace

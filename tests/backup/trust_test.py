@@ -125,6 +125,16 @@ class Clocks(BackupCase):
         self.agent.start()
         self.store_snapshots()
 
+    def test_nothing_expires_before_an_old_server_has_dated_a_write(self):
+        self.begin(passes_time=False)
+        self.agent.catch_up()
+        self.agent.kill()
+        self.shift(86400)
+        self.agent.start()
+        eventually(lambda: self.agent.metric("working") == 1)
+        self.agent.catch_up()
+        self.store_snapshots()
+
     def test_age_grows_steadily_across_jumps(self):
         self.begin()
         self.servers[0].tell("kill")
