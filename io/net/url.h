@@ -16,7 +16,7 @@ class NameCache;
 // "unix://path" or "unixs://path". The port may be zero. It is zero for a socket, unless that
 // is a peer's and its path has the form HOST:PORT: as in etcd, only those are dialled.
 struct Url {
-  std::string text;  // as it was given
+  std::string text;  // as it was given, but with the scheme in lower case
   bool tls = false;
   HostPort address{};
   std::string socket_path{};  // empty unless this is a Unix socket

@@ -52,7 +52,8 @@ await_writes() { for n; do await '.*"revision".*' call "$n" kv/put '{"key":"YQ==
 # add N HOST
 add() {
   await '.*("member"|already exists).*' \
-    call 1 cluster/member/add "{\"peerURLs\":[\"http://$2:900$1\"],\"isLearner\":true}"
+    call 1 cluster/member/add "{\"peerURLs\":[\"HTTP://$2:900$1\"],\"isLearner\":true}"
+  [[ $(call 1 cluster/member/list '{}') != *HTTP:* ]] || fail 'a scheme is recorded in upper case'
 }
 
 # Each member has two spellings of its URL.

@@ -158,6 +158,11 @@ std::expected<std::string, Status> address_for(const Calls& calls,
   return io::dialled_address_of(*urls);
 }
 
+// Returns the URLs as members record them. Requires: address_for() has accepted them.
+std::vector<std::string> recorded_urls(const std::vector<std::string>& texts) {
+  return io::texts_of(*io::parse_urls(texts));
+}
+
 Chosen change_of(const Calls& calls, Method method, const raft::Member& member,
                  const std::vector<std::string>& urls) {
   if (method == Method::kMemberRemove) return raft::RemoveServer{member.id};
@@ -172,7 +177,7 @@ Chosen change_of(const Calls& calls, Method method, const raft::Member& member,
   return raft::MoveServer{.member = member.peer(),
                           .address = *address,
                           .http_address = member.http_address,
-                          .urls = {.peer = urls}};
+                          .urls = {.peer = recorded_urls(urls)}};
 }
 
 }  // namespace
@@ -201,7 +206,7 @@ void member_add(Calls& calls, const Call& call, const Request& request) {
                            .http_address = {},
                            .learner = learner,
                            .number = number,
-                           .urls = {.peer = urls}};
+                           .urls = {.peer = recorded_urls(urls)}};
   });
 }
 
