@@ -116,13 +116,17 @@ func TestLeaseKeepAlivesAreAllAnsweredBeforeStreamEnds(t *testing.T) {
 func TestLeaseKeepAlivesOfManyStreamsAreNotRefused(t *testing.T) {
 	const streamCount, renewals = 80, 200
 	c := follower(t)
-	request := &pb.LeaseKeepAliveRequest{ID: c.grant(600)}
+	// Renewals of one lease would share a query.
+	var requests []*pb.LeaseKeepAliveRequest
+	for len(requests) < renewals {
+		requests = append(requests, &pb.LeaseKeepAliveRequest{ID: c.grant(600)})
+	}
 	var streams []pb.Lease_LeaseKeepAliveClient
 	for len(streams) < streamCount {
 		streams = append(streams, c.keepAliveStream())
 	}
 	for _, stream := range streams {
-		for i := 0; i < renewals; i++ {
+		for _, request := range requests {
 			check(t, stream.Send(request))
 		}
 	}
