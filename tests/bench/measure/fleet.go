@@ -26,6 +26,7 @@ func fleetCrowd() crowd {
   3,000 clients with TLS, each from its own address, watch a key and renew a lease of 20 s every
   third of that time. A client changes servers after an error or 3 s of silence. The three
   servers are restarted in turn; then the leader is killed; then the leader is frozen for 25 s.
+  Before the kill and the freeze, every server has a third of the clients.
   The p99 is that of renewals, from when they are due. The goal is that no watch misses an
   event, and no lease is lost: none expires, and none goes without a confirmed renewal for 20 s.`,
 		details: []line{
@@ -44,6 +45,10 @@ type fleetClient struct {
 	cluster  tlsCluster
 	address  net.IP
 	renewals *tally
+
+	home    int           // the index of its first server
+	at      atomic.Int32  // the index of its present server
+	returns chan struct{} // asks it to return home
 
 	lease     int64
 	confirmed time.Time // when the last confirmed renewal was sent
@@ -66,19 +71,51 @@ func (f *fleetClient) register(ctx context.Context, s *server) *grpc.ClientConn 
 	return connection
 }
 
-// Uses one server after another until the context ends. The connection is to the server `at`.
-func (f *fleetClient) run(ctx context.Context, at int, connection *grpc.ClientConn) {
+// Uses one server after another until the context ends. The connection is to its first server.
+func (f *fleetClient) run(ctx context.Context, connection *grpc.ClientConn) {
 	servers := f.cluster.servers
-	for f.use(ctx, connection); ctx.Err() == nil; f.changes++ {
-		time.Sleep(time.Duration(rand.Intn(200)) * time.Millisecond)
-		at = (at + 1) % len(servers)
-		f.use(ctx, f.cluster.dial(servers[at], f.address))
+	for at := f.home; ctx.Err() == nil; {
+		f.at.Store(int32(at))
+		if connection == nil {
+			connection = f.cluster.dial(servers[at], f.address)
+		}
+		if f.use(ctx, connection) {
+			at = f.home
+		} else if ctx.Err() == nil {
+			time.Sleep(time.Duration(rand.Intn(200)) * time.Millisecond)
+			at = (at + 1) % len(servers)
+			f.changes++
+		}
+		connection = nil
 	}
 	f.lost = f.lost || time.Since(f.confirmed) > fleetTTL
 }
 
-// Renews and watches until an error or silence, and closes the connection.
-func (f *fleetClient) use(parent context.Context, connection *grpc.ClientConn) {
+// A fault drives all clients of a server to the next one, where they stay. This brings them back,
+// so that the next fault has clients to harm.
+func spreadFleet(clients []*fleetClient) {
+	for _, client := range clients {
+		if int(client.at.Load()) != client.home {
+			select {
+			case client.returns <- struct{}{}:
+			default:
+			}
+		}
+		time.Sleep(fleetTTL / 2 / fleetSize)
+	}
+	time.Sleep(fleetTTL / 3)
+	away := 0
+	for _, client := range clients {
+		away += choose(int(client.at.Load()) != client.home, 1, 0)
+	}
+	if away > fleetSize/12 {
+		fail("%d clients of the fleet have not returned to their servers", away)
+	}
+}
+
+// Renews and watches until an error or silence, and closes the connection. Returns whether the
+// client was asked to return home instead.
+func (f *fleetClient) use(parent context.Context, connection *grpc.ClientConn) bool {
 	defer connection.Close()
 	ctx, leave := context.WithCancel(parent)
 	defer inBackground(func() { f.watch(ctx, connection); leave() })()
@@ -89,12 +126,15 @@ func (f *fleetClient) use(parent context.Context, connection *grpc.ClientConn) {
 		due := f.confirmed.Add(fleetTTL / 3)
 		select {
 		case <-ctx.Done():
-			return
+			return false
+		case <-f.returns:
+			return true
 		case <-time.After(time.Until(due)):
 		}
 		silence.Reset(fleetSilence)
 		err = f.renew(stream, due)
 	}
+	return false
 }
 
 func (f *fleetClient) renew(stream pb.Lease_LeaseKeepAliveClient, due time.Time) error {
@@ -123,7 +163,7 @@ func (f *fleetClient) watch(ctx context.Context, connection *grpc.ClientConn) {
 }
 
 // Returns the names of the faults, and the times before, between and after them.
-func disturbFleet(c tlsCluster) (names []string, times []time.Time) {
+func disturbFleet(c tlsCluster, clients []*fleetClient) (names []string, times []time.Time) {
 	begin := func(name string) {
 		progress("%s: fleet, %s", c.System, name)
 		names, times = append(names, name), append(times, time.Now())
@@ -137,6 +177,8 @@ func disturbFleet(c tlsCluster) (names []string, times []time.Time) {
 	}
 	time.Sleep(fleetTTL / 3)
 
+	begin("spread")
+	spreadFleet(clients)
 	leader := c.leader()
 	begin("kill")
 	c.tell("kill", leader.number)
@@ -144,6 +186,8 @@ func disturbFleet(c tlsCluster) (names []string, times []time.Time) {
 	c.startServers(leader)
 	time.Sleep(fleetTTL / 3)
 
+	begin("spread")
+	spreadFleet(clients)
 	// When this leader wakes up, all leases have expired by its clock.
 	leader = c.leader()
 	begin("freeze")
@@ -161,14 +205,14 @@ func measureFleet(plain *cluster) figures {
 	clients, ends := make([]*fleetClient, fleetSize), make([]func(), fleetSize)
 	forEach(fleetSize, 64, func(_, i int) {
 		clients[i] = &fleetClient{cluster: c, renewals: renewals, revision: 1,
+			home: i % len(c.servers), returns: make(chan struct{}, 1),
 			address: net.IPv4(127, 1, byte(i/250), byte(1+i%250))}
-		at := i % len(c.servers)
-		connection := clients[i].register(ctx, c.servers[at])
-		ends[i] = inBackground(func() { clients[i].run(ctx, at, connection) })
+		connection := clients[i].register(ctx, c.servers[clients[i].home])
+		ends[i] = inBackground(func() { clients[i].run(ctx, connection) })
 	})
 	stopWrites := every(5*time.Second,
 		func() { c.callAny("KV/Put", &pb.PutRequest{Key: []byte(fleetKey)}, &ignoredAnswer{}) })
-	faults, times := disturbFleet(c)
+	faults, times := disturbFleet(c, clients)
 	stopWrites()
 
 	var watched, registered pb.RangeResponse
