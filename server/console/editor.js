@@ -3,6 +3,7 @@
 import { escaped, fromReadable, readable, unescaped } from './bytes.js';
 import { announce, attempt, byId, messageOf, onSubmit, setText } from './dom.js';
 import { grouped } from './format.js';
+import { permissions } from './permissions.js';
 import { compareAndSwap } from './store.js';
 
 /** @import {Bytes, Notation} from './bytes.js' */
@@ -91,6 +92,14 @@ function showConflict(found) {
     `Your text is above. Overwrite replaces this value of rev ${grouped(found.revision)}:`;
 }
 
+/** @param {Bytes} key @param {Item | null} expected @param {Bytes} value */
+async function writeIfAllowed(key, expected, value) {
+  // If the permissions cannot be read, the server decides.
+  const allowed = await permissions().then((may) => may.allows('write', key), () => true);
+  if (!allowed) throw new Error('Not saved: you may not write this key.');
+  return compareAndSwap(key, expected, value);
+}
+
 /** @param {Item | null} expected */
 async function save(expected) {
   const key = original?.key ?? unescaped(keyField.value);
@@ -101,7 +110,7 @@ async function save(expected) {
   }
   // Text that is typed during the request would be lost when the dialog closes.
   keyField.readOnly = valueField.readOnly = true;
-  const { done, found } = await compareAndSwap(key, expected, value).finally(() => {
+  const { done, found } = await writeIfAllowed(key, expected, value).finally(() => {
     keyField.readOnly = original !== null;
     valueField.readOnly = false;
   });

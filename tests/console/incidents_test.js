@@ -32,3 +32,17 @@ test('marks a kill in the console and in the page of a report, where text stays 
   await shows(report, '.lane h3', name);
   assert.equal(await report.locator('img').count(), 0);
 });
+
+test('draws a spike of one second among three days', async (t) => {
+  const [server] = await startCluster(t, 1);
+  const page = await openConsole(t, server, '#incidents');
+  const slowBars = await page.evaluate(async (address) => {
+    const { drawLane } = await import(address);
+    const [spike, end] = [100_000_000, 259_200_000];
+    const rows = [[0, spike, 0, 5, 4000, 0, 0, 0], [spike, spike + 1000, 0, 5, 2e6, 0, 0, 0],
+      [spike + 1000, end, 0, 5, 4000, 0, 0, 0]];
+    const lane = drawLane({ member: 'n1', rows }, { from_ms: 0, until_ms: end }, 500, null);
+    return lane.querySelector('[data-kind="slow"]').getAttribute('d').match(/V0\.\d+/g);
+  }, '/console/lanes.js');
+  assert.deepEqual(slowBars, ['V0.17']);
+});
