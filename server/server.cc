@@ -8,6 +8,7 @@
 #include "core/base/program_version.h"
 #include "core/raft/waits.h"
 #include "io/net/host_port.h"
+#include "io/record/record_files.h"
 #include "server/access/root_token.h"
 #include "server/access/tls_warnings.h"
 #include "server/discovery/lone_server.h"
@@ -123,9 +124,12 @@ bool Server::run(const std::function<void()>& listening) {
   const bool listens = listen();
   if (listens) {
     if (listening) listening();
-    if (options_.record_bytes > 0)
+    if (options_.record_bytes > 0) {
       record_.emplace(options_, id_, directory_, log_,
                       [this](Metrics& metrics) { clients_.collect(metrics); });
+    } else {
+      record::remove_record_files(directory_.path());
+    }
     sampler_.start();
     begin();
     tick_timer_.start(0ms, ClusterMonitor::kTickInterval);

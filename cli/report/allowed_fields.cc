@@ -44,7 +44,7 @@ constexpr std::string_view kOptionValues =
     "disk-scrub-interval torn-commit-grace feature-level history-revisions history-bytes "
     "quota-bytes compression etcd-rules session-ttl session-count max-request-bytes max-txn-ops "
     "watch-progress-interval no-etcd-gateway login-ttl login-renewal bcrypt-cost auto-compaction "
-    "slow-request log-level log-format log-file-bytes old-log-files";
+    "slow-request record-bytes log-level log-format log-file-bytes old-log-files";
 constexpr std::string_view kOptionPresence =
     "port listen advertise http-port etcd-port http-listen http-advertise listen-peer-urls "
     "listen-client-urls listen-metrics-urls initial-advertise-peer-urls advertise-client-urls "
@@ -64,13 +64,12 @@ constexpr std::string_view kMetricNames =
     "snapshot_duration_seconds step_duration_seconds http_requests_total "
     "http_request_duration_seconds loop_lag_seconds standstill_seconds";
 // Clients cannot choose the values of these labels: a route is a pattern such as /kv/{key}.
-constexpr std::string_view kMetricLabels =
-    "check code le method peer route";
+constexpr std::string_view kMetricLabels = "check code le method peer route";
 
 constexpr auto kFixedWords = std::to_array<std::string_view>(
-    {"info", "warn", "error", "Leader", "Follower", "Candidate", "Learner", "probe", "replicate",
-     "snapshot", "ASKING", "HEALTHY", "DEGRADED", "NO LEADER", "NO QUORUM", "UNREACHABLE", "user",
-     "certificate", "address", "others"});
+    {"info",      "warn",        "error",    "Leader",      "Follower", "Candidate", "Learner",
+     "probe",     "replicate",   "snapshot", "ASKING",      "HEALTHY",  "DEGRADED",  "NO LEADER",
+     "NO QUORUM", "UNREACHABLE", "user",     "certificate", "address",  "others"});
 
 bool is_in_list(std::string_view list, std::string_view name) {
   if (name.empty() || name.contains(' ')) return false;

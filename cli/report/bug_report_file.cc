@@ -13,6 +13,7 @@
 #include "core/base/assert.h"
 #include "core/base/program_version.h"
 #include "core/base/text.h"
+#include "io/record/record_reader.h"
 #include "io/text/json_parser.h"
 
 namespace anchor::cli {
@@ -31,7 +32,8 @@ constexpr auto kWhyWords =
 Result<void> check_bug_report_size(std::size_t bytes, std::ptrdiff_t lines) {
   if (bytes <= kMostBugReportBytes && lines <= kMostBugReportLines) return {};
   return failure(
-      "it is too large: a file for a bug report unpacks to at most 128 MiB and 500,000 lines");
+      "it is too large: a file for a bug report unpacks to at most 128 MiB and 500,000 lines",
+      Error::Kind::kLimit);
 }
 
 // --- Writing -------------------------------------------------------------------------------------
@@ -293,18 +295,12 @@ class BugReportReader {
       ++lines_;
     }
     if (!ended_) return failure("it is truncated: its last line is missing");
-    for (record::Record& record : evidence_.records) std::ranges::for_each(record.runs, sort_run);
+    for (record::Record& record : evidence_.records)
+      std::ranges::for_each(record.runs, record::sort_by_time);
     return std::move(evidence_);
   }
 
  private:
-  static void sort_run(record::Run& run) {
-    std::ranges::stable_sort(run.samples, {}, &record::Sample::end_ms);
-    std::ranges::stable_sort(run.leader_changes, {}, &record::LeaderChange::time_ms);
-    std::ranges::stable_sort(run.events, {}, &record::Event::time_ms);
-    std::ranges::stable_sort(run.verdicts, {}, &record::Verdict::time_ms);
-  }
-
   void take_heading(const CheckedFields& line) {
     if (const std::uint64_t format = line.number("format"); format > kBugReportFormat)
       problem_ = "the format " + std::to_string(format) + " needs a newer anchorctl";

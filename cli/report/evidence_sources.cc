@@ -142,20 +142,27 @@ RecordOrMissing download_record(const RecordServer& server, const record::ReadOp
   if (!server.status) return failed(server.status.error(), Why::kUnreachable);
   record::RecordReader reader(options);
   const auto [from_ms, until_ms] = options.period;
+  std::uint64_t announced = 0;
+  std::uint64_t received = 0;
   // The timeout ends when the stream begins, so a slow link may take as long as it needs.
   const HttpRequestOut request{
       .target = Target("/record").add("since", from_ms).add("until", until_ms).text(),
       .headers = {"Accept: application/json"},
-      .take_body = [&](std::string_view bytes) {
-        reader.feed(bytes);
-        return true;
-      }};
+      .take_body =
+          [&](std::string_view bytes) {
+            reader.feed(bytes);
+            received += bytes.size();
+            return true;
+          },
+      .expect_bytes = [&](std::uint64_t bytes) { announced = bytes; }};
   const Duration timeout = context.options.timeout;
   auto answer = context.client.ask(server.endpoint, request, {timeout, timeout});
   if (answer && answer->status == 404)
     return missing(Why::kKeepsNone, "its version is " + io::text_in(*server.status, "version"));
   const auto reply = reply_or_failure(judge(server.endpoint, request, std::move(answer)));
   if (!reply) return failed(reply.error(), Why::kFailed);
+  if (received < announced)
+    return missing(Why::kFailed, "the download was interrupted; repeat the report");
   record::Record record = std::move(reader).finish();
   if (record.runs.empty() && record.damaged_bytes == 0)
     return missing(Why::kKeepsNone, "it runs with --record-bytes 0, or cannot write its record");
@@ -280,7 +287,9 @@ std::expected<Evidence, Failure> evidence_in_file(const std::string& path, const
   if (!evidence) {
     return std::unexpected(Failure{
         ExitCode::kLocalFile, "cannot read " + path + ": " + evidence.error().message,
-        "copy the file again, or write a new one with 'anchorctl report --bug-report FILE'"});
+        evidence.error().kind == Error::Kind::kLimit
+            ? "write a new file for a shorter period, with --since and --until"
+            : "copy the file again, or write a new one with 'anchorctl report --bug-report FILE'"});
   }
   if (auto narrowed = narrow_period(typed, *evidence); !narrowed)
     return std::unexpected(narrowed.error());

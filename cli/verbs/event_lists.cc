@@ -96,7 +96,7 @@ std::expected<EventList, Failure> list_events(const std::string& endpoint, const
   return EventLister(endpoint, wish, context).list();
 }
 
-std::vector<std::string> notes_on(const std::vector<EventList>& lists) {
+std::vector<std::string> notes_on(const std::vector<EventList>& lists, std::size_t asked) {
   std::vector<std::string> notes;
   std::map<std::string, std::string> absent;
   for (const EventList& list : lists) {
@@ -109,7 +109,8 @@ std::vector<std::string> notes_on(const std::vector<EventList>& lists) {
   std::string names;
   for (const auto& [id, endpoint] : absent)
     names += (names.empty() ? "" : ", ") + id + (endpoint.empty() ? "" : " (" + endpoint + ")");
-  notes.push_back("the events of " + names + " are not shown; only --endpoints are asked");
+  notes.push_back("the events of " + names + " are not shown" +
+                  (lists.size() == asked ? "; only --endpoints are asked" : ""));
   return notes;
 }
 

@@ -158,7 +158,7 @@ ExitCode EventsVerb::run(const Context& context) const {
   for (const Failure& failure : failures) {
     print_note(failure.cause, context);
   }
-  for (const std::string& note : notes_on(lists)) print_note(note, context);
+  for (const std::string& note : notes_on(lists, answers.size())) print_note(note, context);
   if (!follow_) return ExitCode::kOk;
 
   EventMerger merger;

@@ -8,6 +8,8 @@ namespace {
 
 // Similar episodes with shorter pauses between them are one storm.
 constexpr Ms kStormPause = 60'000;
+// Maximum episodes that compete for one effect. Only a forged file has more at one time.
+constexpr std::size_t kMostCandidates = 128;
 
 bool touches(const Fault& fault, const std::string& member) {
   return fault.members.empty() || member.empty() || has_name(fault.members, member);
@@ -74,12 +76,14 @@ std::vector<Episode> attribute(const ClusterPast& past, const FoundFaults& found
   std::vector<Span> noticed;
   auto next = episodes.begin();
   for (const Effect& effect : find_effects(past, found)) {
-    // An effect begins with its sample, which may be before its cause.
-    for (; next != episodes.end() && next->span.from <= effect.span.from + 2 * kBlur; ++next)
-      current.push_back(&*next);
-    std::erase_if(current, [&](const Episode* each) {
+    const auto is_over = [&](const Episode* each) {
       return each->span.until + (each->fault.serious ? kRecovery : kBlur) < effect.span.from;
-    });
+    };
+    std::erase_if(current, is_over);
+    // An effect begins with its sample, which may be before its cause.
+    for (; next != episodes.end() && next->span.from <= effect.span.from + 2 * kBlur; ++next) {
+      if (!is_over(&*next) && current.size() < kMostCandidates) current.push_back(&*next);
+    }
     Episode* best = nullptr;
     for (Episode* each : current) {
       if (each->span.from > effect.span.until + kBlur ||

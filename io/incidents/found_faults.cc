@@ -22,6 +22,7 @@ std::vector<Fault> joined_faults(std::vector<Fault> faults) {
     group.span.include(fault.span);
     group.delay_us = std::max(group.delay_us, fault.delay_us);
     for (const std::string& name : fault.members) add_name(group.members, name);
+    if (constexpr std::size_t kMostLines = 16; group.evidence.size() >= kMostLines) continue;
     for (const std::string& line : fault.evidence) add_name(group.evidence, line);
   }
   return joined;

@@ -123,8 +123,23 @@ Incident incident_of(const ClusterPast& past, const FoundFaults& found, const Ep
   return incident;
 }
 
-std::vector<std::string> notes_on(const ClusterPast& past, const FoundFaults& found) {
-  constexpr Ms kMuchLater = 120'000;
+// Shorter times without a record get no note.
+constexpr Ms kMuchLater = 120'000;
+
+void add_notes_on_period(const ClusterPast& past, const FoundFaults& found, Span wanted,
+                         std::vector<std::string>& notes) {
+  if (past.span.length() < 0) return;
+  if (const Ms late = past.span.from - wanted.from; wanted.from > 0 && late > kMuchLater)
+    notes.push_back("nothing is recorded for the first " + length_text(late) + " of this period");
+  if (!found.last_stop.all().empty()) {
+    notes.emplace_back("the records end with a stop of all servers");
+  } else if (const Ms early = wanted.until - past.span.until;
+             wanted.until < kNever && early > kMuchLater) {
+    notes.push_back("nothing is recorded for the last " + length_text(early) + " of this period");
+  }
+}
+
+std::vector<std::string> notes_on(const ClusterPast& past, const FoundFaults& found, Span wanted) {
   std::vector<std::string> notes = past.notes;
   Names missing;
   for (const auto& [name, member] : past.members) {
@@ -137,6 +152,11 @@ std::vector<std::string> notes_on(const ClusterPast& past, const FoundFaults& fo
     if (late > kMuchLater)
       notes.push_back("the record of " + name + " begins " + length_text(late) +
                       " after the others");
+    const Ms early =
+        std::min(past.span.until, member.membership.until) - member.moments.back().span.until;
+    if (early > kMuchLater && member.processes.back().run->ending == record::Ending::kUnknown)
+      notes.push_back("the record of " + name + " ends " + length_text(early) +
+                      " before the others");
     if (limited(member.usual_sync_us) >= monitor::kSlowSync / 1us)
       notes.push_back("the disk of " + name + " was slow all the time: syncs usually took " +
                       monitor::latency(member.usual_sync_us));
@@ -144,8 +164,7 @@ std::vector<std::string> notes_on(const ClusterPast& past, const FoundFaults& fo
   if (!missing.empty())
     notes.push_back("there are no figures of " + listed(missing) +
                     " for this period, so causes there cannot be seen");
-  if (!found.last_stop.all().empty())
-    notes.emplace_back("the records end with a stop of all servers");
+  add_notes_on_period(past, found, wanted, notes);
   return notes;
 }
 
@@ -166,8 +185,8 @@ Findings find_incidents(std::span<const record::Record> records, record::Period 
   find_reported_faults(past, found);
   find_slow_members(past, found);
   find_link_faults(past, found);
-  Findings findings{.notes = rules::notes_on(past, found)};
   const rules::Span wanted{rules::limited(period.from_ms), rules::limited(period.until_ms)};
+  Findings findings{.notes = rules::notes_on(past, found, wanted)};
   for (const rules::Episode& episode : episodes_of(past, found)) {
     if (episode.span.overlaps(wanted))
       findings.incidents.push_back(rules::incident_of(past, found, episode));

@@ -58,6 +58,9 @@ struct Findings {
 // Merges the records of one cluster's members into the incidents of the period.
 Findings find_incidents(std::span<const record::Record> records, record::Period period);
 
+// Returns whether find_incidents() reads events of this kind.
+bool is_evidence(const record::Event& event);
+
 // Returns the fields by their names, with the period as from_ms and until_ms.
 io::Json json_of(const Incident& incident);
 

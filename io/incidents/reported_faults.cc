@@ -4,7 +4,8 @@
 #include "io/incidents/found_faults.h"
 #include "io/incidents/symptoms.h"
 
-namespace anchor::incidents::rules {
+namespace anchor::incidents {
+namespace rules {
 namespace {
 
 struct FlagRule {
@@ -125,4 +126,10 @@ void find_reported_faults(const ClusterPast& past, FoundFaults& found) {
   find_wrong_clocks(past, found);
 }
 
-}  // namespace anchor::incidents::rules
+}  // namespace rules
+
+bool is_evidence(const record::Event& event) {
+  return std::ranges::count(rules::kEventRules, event.kind, &rules::EventRule::kind) > 0;
+}
+
+}  // namespace anchor::incidents

@@ -1,11 +1,18 @@
 #pragma once
 
 #include <algorithm>
+#include <chrono>
 #include <vector>
 
 #include "core/base/time.h"
 
 namespace anchor::io {
+
+// Returns a time of the steady clock, by which disks and links are timed.
+inline Instant steady_instant(
+    std::chrono::steady_clock::time_point time = std::chrono::steady_clock::now()) {
+  return Instant(std::chrono::duration_cast<Duration>(time.time_since_epoch()));
+}
 
 // Finds the longest operation that has ended since any moment of the last minute. It keeps only
 // those that no later one has exceeded, which are few.

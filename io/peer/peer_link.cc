@@ -8,16 +8,12 @@
 #include "core/codec/format_versions.h"
 #include "core/raft/types/overtaking.h"
 #include "core/wire/flat_message.h"
+#include "io/monitor/recent_peaks.h"
 #include "io/peer/peer_reception.h"
 #include "io/peer/peer_wire.h"
 
 namespace anchor::io {
 namespace {
-
-Instant link_time() {
-  return Instant(
-      std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch()));
-}
 
 std::optional<Instant> older_call(std::optional<Instant> one, std::optional<Instant> other) {
   return !one || (other && *other < *one) ? other : one;
@@ -102,7 +98,7 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
     const bool may_wait = expects_reply && call_count_ <= options.calls_in_flight / 2 &&
                           bytes_in_flight_ <= options.queue_bytes / 4 && reception() != nullptr;
     request.setMayWait(may_wait);
-    const Instant sent = link_time();
+    const Instant sent = steady_instant();
     if (!may_wait) unanswered_.push_back(sent);
     calls_.add(request.send().then([this, frames_bytes, sent, may_wait](auto&& results) {
       --call_count_;
@@ -114,7 +110,7 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
 
   void ask_for_report(const PeerQuestion& question) {
     if (report_asked_) return;
-    report_asked_ = link_time();
+    report_asked_ = steady_instant();
     if (!welcome_.makes_reports) {
       // A call without messages shows whether the peer answers.
       return calls_.add(
@@ -157,13 +153,13 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
  private:
   void reported(const std::optional<PeerReport>& report) {
     // All members ask each other for reports, so idle links are measured too.
-    const Instant now = link_time();
+    const Instant now = steady_instant();
     link_.traffic_.round_trips.add(now, now - *std::exchange(report_asked_, std::nullopt));
     if (!link_.context_.closing) link_.context_.reporter->on_report(link_.peer_, report);
   }
 
   void returned(const proto::Peer::DeliverResults::Reader& results, Instant sent) {
-    const Instant now = link_time();
+    const Instant now = steady_instant();
     Duration took = now - sent;
     took -= Duration(std::min<std::uint64_t>(results.getWaitedUs(), took.count()));
     link_.traffic_.round_trips.add(now, took);
@@ -304,7 +300,8 @@ void PeerLink::failed(const std::string& reason) {
 
 void PeerLink::disconnected() {
   ANCHOR_ASSERT(connection_ == nullptr);
-  if (std::exchange(was_connected_, false) && first_ == nullptr) traffic_.lost_at = link_time();
+  if (std::exchange(was_connected_, false) && first_ == nullptr)
+    traffic_.lost_at = steady_instant();
   // Messages that waited this long are useless: their senders send them again.
   traffic_.unsent_count += queue_.size();
   queue_.clear();

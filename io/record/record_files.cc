@@ -33,6 +33,12 @@ std::vector<RecordFile> list_record_files(const std::string& data_directory) {
   return files;
 }
 
+void remove_record_files(const std::string& data_directory) {
+  std::error_code ignored;
+  for (const RecordFile& file : list_record_files(data_directory))
+    std::filesystem::remove(file.path, ignored);
+}
+
 std::optional<Period> period_of_packed(const RecordFile& file) {
   std::array<std::byte, BlockHeader::kBytes> start{};
   const auto opened = io::File::open(file.path, O_RDONLY);
@@ -41,18 +47,18 @@ std::optional<Period> period_of_packed(const RecordFile& file) {
   return header && header->size == file.bytes ? std::optional(header->period) : std::nullopt;
 }
 
-std::vector<std::string> files_of_period(const std::string& data_directory, Period period) {
+std::vector<RecordFile> files_of_period(const std::string& data_directory, Period period) {
   const std::vector<RecordFile> files = list_record_files(data_directory);
   std::vector<Period> spans;
   for (const RecordFile& file : files) spans.push_back(period_of_packed(file).value_or(Period()));
-  std::vector<std::string> paths;
+  std::vector<RecordFile> found;
   for (std::size_t at = 0; at < files.size(); ++at) {
     const bool is_last_before =
         spans[at].until_ms < period.from_ms &&
         (at + 1 == files.size() || spans[at + 1].until_ms >= period.from_ms);
-    if (is_last_before || spans[at].overlaps(period)) paths.push_back(files[at].path);
+    if (is_last_before || spans[at].overlaps(period)) found.push_back(files[at]);
   }
-  return paths;
+  return found;
 }
 
 Result<std::string> read_record_file(const std::string& path) {

@@ -23,7 +23,19 @@ bool can_merge_samples(const Sample& first, const Sample& next, std::uint64_t lo
          std::ranges::equal(first.links, next.links, {}, &Link::peer, &Link::peer);
 }
 
+Ending ending_by(io::LastWord word) {
+  if (word.is_signal) return Ending::kCrashed;
+  return word.code == 0 ? Ending::kStopped : Ending::kFailed;
+}
+
 }  // namespace
+
+void sort_by_time(Run& run) {
+  std::ranges::stable_sort(run.samples, {}, &Sample::end_ms);
+  std::ranges::stable_sort(run.leader_changes, {}, &LeaderChange::time_ms);
+  std::ranges::stable_sort(run.events, {}, &Event::time_ms);
+  std::ranges::stable_sort(run.verdicts, {}, &Verdict::time_ms);
+}
 
 RecordReader::RecordReader(ReadOptions options)
     : options_(std::move(options)),
@@ -46,7 +58,7 @@ void RecordReader::read_waiting(bool is_last) {
 std::size_t RecordReader::read_next(std::string_view bytes, bool is_last) {
   if (const auto word = io::decode_last_word(bytes)) {
     if (took_last_block_) {
-      record_.runs.back().ending = word->is_signal ? Ending::kCrashed : Ending::kFailed;
+      record_.runs.back().ending = ending_by(*word);
       record_.runs.back().code = word->code;
     }
     return io::LastWord::kBytes;
@@ -147,6 +159,7 @@ void RecordReader::coarsen() {
 
 void RecordReader::take(Event&& event, Run& run) {
   if (options_.most_events == 0 || !covers(event.time_ms)) return;
+  if (options_.wants_event && !options_.wants_event(event)) return;
   if (event_count_ == options_.most_events || room_bytes_ == 0) {
     ++record_.dropped_events;
     return;
@@ -174,30 +187,31 @@ Record RecordReader::finish() && {
   read_waiting(true);
   // The times of a run go back if the clocks of a majority do.
   for (Run& run : record_.runs) {
-    std::ranges::stable_sort(run.samples, {}, &Sample::end_ms);
-    std::ranges::stable_sort(run.leader_changes, {}, &LeaderChange::time_ms);
-    std::ranges::stable_sort(run.events, {}, &Event::time_ms);
-    std::ranges::stable_sort(run.verdicts, {}, &Verdict::time_ms);
+    sort_by_time(run);
     run.started_ms = std::min(run.started_ms, run.last_ms);
   }
   return std::move(record_);
 }
 
 Result<Record> read_directory(const std::string& data_directory, ReadOptions options) {
-  const std::vector<std::string> paths = files_of_period(data_directory, options.period);
+  const std::vector<RecordFile> files = files_of_period(data_directory, options.period);
   RecordReader reader(std::move(options));
   Error error{data_directory + " has no record that this user can read"};
-  for (const std::string& path : paths) {
-    if (const auto bytes = read_record_file(path)) {
+  std::uint64_t unread_bytes = 0;
+  for (const RecordFile& file : files) {
+    if (const auto bytes = read_record_file(file.path)) {
       reader.feed(*bytes);
-    } else {
+    } else if (bytes.error().kind != Error::Kind::kMissing) {
       error = bytes.error();
+      unread_bytes += file.bytes;
     }
   }
   Record record = std::move(reader).finish();
-  if (!record.runs.empty()) return record;
-  if (record.damaged_bytes > 0) return failure("the record in " + data_directory + " is damaged");
-  return std::unexpected(error);
+  if (record.runs.empty() && record.damaged_bytes > 0)
+    return failure("the record in " + data_directory + " is damaged");
+  if (record.runs.empty()) return std::unexpected(error);
+  record.damaged_bytes += unread_bytes;
+  return record;
 }
 
 Result<Period> recorded_period(const std::string& data_directory) {

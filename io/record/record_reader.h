@@ -23,7 +23,11 @@ struct ReadOptions {
   std::size_t most_events = 10'000;  // the first ones stay
   // Keeps only a few events of each kind in each 720th of the period.
   bool thins_events = false;
+  std::function<bool(const Event&)> wants_event{};  // default: all
 };
+
+// Sorts the samples, changes of leader, events and verdicts.
+void sort_by_time(Run& run);
 
 // Reads blocks as they arrive, and condenses them. It skips and counts what is damaged.
 class RecordReader {

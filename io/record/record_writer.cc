@@ -23,6 +23,7 @@ constexpr std::uint64_t kRecordKeptMs = std::uint64_t{76} * 3'600'000;
 // stay within kNewestFileBytes.
 constexpr std::uint64_t kMostAppendedBytes = 128 << 10;
 constexpr std::uint64_t kNewestFileBytes = 1 << 20;
+constexpr std::uint64_t kFreeBytesOfFullDisk = 64 << 20;
 constexpr std::uint64_t kKeptBytesOnFullDisk = 1 << 20;
 
 // The limits of one file. Three days of such files fit, so no storm pushes out its own beginning.
@@ -102,7 +103,10 @@ Result<void> RecordWriter::add(Record news) {
   }
   Result<void> written =
       write(news, file_ms_ >= kRecordFileMs || appended_bytes_ > kMostAppendedBytes);
-  if (!written) file_.reset();
+  if (written) return written;
+  file_.reset();
+  // On a full disk, these few bytes nearly always fit into the file's last block.
+  if (run.ending != Ending::kUnknown) io::leave_last_word({.code = run.code});
   return written;
 }
 
@@ -153,7 +157,8 @@ Result<void> RecordWriter::write(const Record& news, bool packs) {
   std::uint64_t kept_bytes = most_bytes_ - kNewestFileBytes;
   if (volume->total > 0) kept_bytes = std::min(kept_bytes, volume->total / 32);
   const std::vector<Sample>& samples = newest_.runs.front().samples;
-  if (volume->free < most_bytes_ || (!samples.empty() && samples.back()[Figure::kShortOfDisk] != 0))
+  if (volume->free < std::min(most_bytes_, kFreeBytesOfFullDisk) ||
+      (!samples.empty() && samples.back()[Figure::kShortOfDisk] != 0))
     kept_bytes = std::min(kept_bytes, kKeptBytesOnFullDisk);
   if (std::exchange(trimmed_to_, kept_bytes) != kept_bytes) trim(kept_bytes);
   if (volume->free < kNewestFileBytes) return failure("the disk is full");

@@ -309,8 +309,9 @@ void HttpService::answer(ClusterRequest request, io::HttpTicket ticket) {
                                        member_->monitor.history(), monitor::present_moment()));
 }
 
-// Servers that are not in a cluster have a record, too.
 void HttpService::answer(const RecordRequest& request, io::HttpTicket ticket) {
+  // Without a node, no permission was checked. But the record may be that of a former member.
+  if (node_ == nullptr) return http_.respond(ticket, not_a_member());
   if (draining_ || http_.crowded(caller_)) {
     return http_.respond(
         ticket, render_error(draining_ ? shutting_down() : clients_too_slow(), ErrorStyle::kJson));

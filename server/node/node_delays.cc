@@ -1,24 +1,13 @@
 #include "server/node/node_delays.h"
 
-#include <chrono>
 #include <vector>
 
 #include "server/process/system.h"
 
 namespace anchor::server {
-namespace {
-
-Instant steady_instant(std::chrono::steady_clock::time_point time) {
-  return Instant(std::chrono::duration_cast<Duration>(time.time_since_epoch()));
-}
-
-}  // namespace
 
 NodeDelays::NodeDelays(const Node& node, Duration period)
-    : node_(node),
-      period_(period),
-      now_(boottime_now()),
-      steady_now_(steady_instant(std::chrono::steady_clock::now())) {}
+    : node_(node), period_(period), now_(boottime_now()), steady_now_(io::steady_instant()) {}
 
 NodeDelays::Delay NodeDelays::delay_of(const io::RecentPeaks& peaks,
                                        std::optional<Instant> pending_since, Instant now) const {
@@ -31,7 +20,7 @@ NodeDelays::Delay NodeDelays::delay_of(const io::RecentPeaks& peaks,
 
 NodeDelays::Delay NodeDelays::syncs() const {
   const auto since = node_.disk().oldest_pending_since();
-  return delay_of(node_.disk().slowest_commits(), since ? steady_instant(*since) : steady_now_,
+  return delay_of(node_.disk().slowest_commits(), since ? io::steady_instant(*since) : steady_now_,
                   steady_now_);
 }
 

@@ -24,17 +24,13 @@ record::Record record_in_blocks(std::string_view blocks, record::ReadOptions opt
 
 // A storm of elections must not push out the first incident.
 void keep_first_changes(record::Record& record, std::size_t count) {
-  const auto limit = [&](auto list) {
-    std::size_t room = count;
-    for (record::Run& run : record.runs) {
-      const std::size_t kept = std::min(room, (run.*list).size());
-      record.dropped_events += (run.*list).size() - kept;
-      (run.*list).resize(kept);
-      room -= kept;
-    }
-  };
-  limit(&record::Run::leader_changes);
-  limit(&record::Run::verdicts);
+  std::size_t room = count;
+  for (record::Run& run : record.runs) {
+    const std::size_t kept = std::min(room, run.leader_changes.size());
+    record.dropped_events += run.leader_changes.size() - kept;
+    run.leader_changes.resize(kept);
+    room -= kept;
+  }
   // Each run needs a block of its own. The middle of a crash loop tells the least.
   const auto at_each_end = static_cast<std::ptrdiff_t>(count / 16);
   if (std::ssize(record.runs) > 2 * at_each_end)
@@ -44,12 +40,9 @@ void keep_first_changes(record::Record& record, std::size_t count) {
 }  // namespace
 
 Result<std::vector<RecordSource::Extent>> StoredRecord::extents(record::Period period) const {
-  const std::vector<std::string> wanted = record::files_of_period(directory_, period);
   std::vector<Extent> found;
-  for (const record::RecordFile& file : record::list_record_files(directory_)) {
-    if (std::ranges::find(wanted, file.path) != wanted.end())
-      found.push_back({file.path, file.bytes});
-  }
+  for (const record::RecordFile& file : record::files_of_period(directory_, period))
+    found.push_back({file.path, file.bytes});
   if (found.empty()) return found;
   auto newest = record::read_record_file(found.back().path);
   if (!newest) return std::unexpected(newest.error());
@@ -63,10 +56,12 @@ Result<std::uint64_t> StoredRecord::visit_events(
   std::uint64_t dropped = 0;
   for (const record::RecordFile& file : record::list_record_files(directory_)) {
     if (!record::period_of_packed(file).value_or(period).overlaps(period)) continue;
+    const auto blocks = record::read_record_file(file.path);
     // The file may have expired meanwhile.
+    if (!blocks && blocks.error().kind == Error::Kind::kMissing) continue;
+    if (!blocks) return std::unexpected(blocks.error());
     const record::Record part =
-        record_in_blocks(record::read_record_file(file.path).value_or(""),
-                         {.period = period, .most_samples = 0, .most_events = SIZE_MAX});
+        record_in_blocks(*blocks, {.period = period, .most_samples = 0, .most_events = SIZE_MAX});
     dropped += part.dropped_events;
     for (const record::Run& run : part.runs) std::ranges::for_each(run.events, std::cref(visit));
   }
@@ -78,8 +73,14 @@ Result<std::string> StoredRecord::packed(record::Period period) const {
                                                        .symptoms = incidents::symptoms_of,
                                                        .most_samples = kCondensedItems,
                                                        .most_events = kCondensedItems,
-                                                       .thins_events = true});
+                                                       .thins_events = true,
+                                                       .wants_event = incidents::is_evidence});
   if (!condensed) return std::unexpected(condensed.error());
+  // The rules read no texts.
+  for (record::Run& run : condensed->runs) {
+    run.verdicts.clear();
+    for (record::Event& event : run.events) event.json.clear();
+  }
   for (std::size_t items = kCondensedItems; items >= 100; items /= 2) {
     keep_first_changes(*condensed, items);
     std::string blocks = record::encode_record(*condensed);

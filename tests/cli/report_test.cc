@@ -1,8 +1,10 @@
 #include <gtest/gtest.h>
 
 #include <iterator>
+#include <optional>
 #include <sstream>
 #include <string>
+#include <utility>
 
 #include "cli/files/unpacked_input.h"
 #include "cli/report/allowed_fields.h"
@@ -105,6 +107,7 @@ TEST(BugReport, BadFilesAreRefusedWithTheirCause) {
       {text + text, "after the end"},
       {text + std::string(500'000, '\n'), "too large"},
       {replaced(text, "\n", "\n" + std::string(100'000, '[') + "\n"), "line 2: it is not valid"},
+      {replaced(text, "\n", "\n" + std::string(2 << 20, '1') + "\n"), "longer than 1 MiB"},
       {replaced(text, "\"format\":1", "\"format\":2"), "newer anchorctl"},
       {replaced(text, "\"end_ms\":", "\"end_ms\":99"), "'end_ms' is missing or invalid"}};
   for (const auto& [bytes, cause] : cases) {
@@ -112,6 +115,19 @@ TEST(BugReport, BadFilesAreRefusedWithTheirCause) {
     EXPECT_EQ(result.code, ExitCode::kLocalFile) << cause;
     EXPECT_TRUE(result.error.contains(cause)) << result.error;
   }
+}
+
+TEST(BugReport, SmallFileThatUnpacksToTooMuchIsRefused) {
+  std::string file = bug_report_of(evidence_with("alice")).value();
+  Evidence filler = evidence_with("alice");
+  filler.records[0].runs[0].version = std::string(1 << 20, '1');
+  // gzip joins the contents of files that follow each other.
+  const std::string megabyte = bug_report_of(filler).value();
+  ASSERT_GT(unpacked(megabyte).size(), 1U << 20);
+  for (std::size_t bytes = 0; bytes <= kMostBugReportBytes; bytes += 1 << 20) file += megabyte;
+  const CliResult result = run_cli({"report", "-"}, file);
+  EXPECT_TRUE(result.error.contains("too large")) << result.error;
+  EXPECT_TRUE(result.error.contains("shorter period")) << result.error;
 }
 
 TEST(Report, DurationsCountFromTheEndOfAFile) {
@@ -129,6 +145,21 @@ TEST(Report, EscapesControlCharacters) {
   const std::string text =
       report_text({.period = {0, 1}, .records = {{.member = hostile}}}, {{incident}, {hostile}});
   EXPECT_EQ(text.find_first_of("\x1b\r"), std::string::npos);
+}
+
+TEST(Report, DoesNotTakeAnInterruptedDownloadForTheWholeRecord) {
+  const FakeNode node([](const io::HttpRequest& request) {
+    if (!request.target.starts_with("/record")) return response(200, "");
+    io::HttpResponse cut{.status = 200};
+    cut.parts_bytes = 100;
+    cut.body = io::HttpParts([left = std::optional<std::string>("half")]() mutable {
+      return std::exchange(left, std::nullopt);
+    });
+    return cut;
+  });
+  const CliResult result = run_cli({"report", "--endpoints", node.endpoint()});
+  EXPECT_EQ(result.code, ExitCode::kFailed);
+  EXPECT_TRUE(result.error.contains("the download was interrupted")) << result.error;
 }
 
 TEST(Report, NamesAServerThatKeepsNoRecord) {

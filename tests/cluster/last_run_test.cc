@@ -31,6 +31,16 @@ TEST(LastRun, StartSaysHowItEnded) {
   }
 }
 
+TEST(LastRun, IsForgottenIfTheRecordIsTurnedOff) {
+  Cluster cluster(1);
+  ASSERT_TRUE(cluster.start());
+  ASSERT_TRUE(cluster[0].terminate());
+  ASSERT_FALSE(record::list_record_files(cluster[0].data_directory()).empty());
+  ASSERT_TRUE(cluster.start({"--record-bytes", "0"}));
+  EXPECT_TRUE(record::list_record_files(cluster[0].data_directory()).empty());
+  EXPECT_EQ(cluster[0].get("/record")->body, "");
+}
+
 TEST(LastRun, ServerGoesOnIfItCannotWriteItsRecord) {
   Cluster cluster(1);
   ASSERT_TRUE(cluster.start());

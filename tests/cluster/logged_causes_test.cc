@@ -1,7 +1,11 @@
 #include <gtest/gtest.h>
 
+#include <map>
+#include <nlohmann/json.hpp>
+#include <set>
 #include <sstream>
 #include <string>
+#include <vector>
 
 #include "tests/cluster/harness/test_cluster.h"
 
@@ -30,24 +34,48 @@ TEST(LoggedCauses, SlowSyncHasAnEvent) {
   }));
 }
 
-bool warns_of_connection(const Node& node) {
-  std::istringstream output(node.output());
-  for (std::string line; std::getline(output, line);) {
-    if (line.contains(R"("level":"warn")") && line.contains("connection to")) return true;
+// Returns the lines of the server's log that are JSON, from this position on.
+std::vector<nlohmann::json> lines_of(const Node& node, std::size_t from = 0) {
+  std::vector<nlohmann::json> lines;
+  std::istringstream output(node.output().substr(from));
+  for (std::string text; std::getline(output, text);) {
+    if (auto line = nlohmann::json::parse(text, nullptr, false); line.is_object())
+      lines.push_back(std::move(line));
   }
-  return false;
+  return lines;
+}
+
+TEST(LoggedCauses, RequestWithoutQuorumWaitsForTheNetwork) {
+  const FastForward fast;
+  Cluster cluster;
+  ASSERT_TRUE(cluster.start());
+  Node& leader = cluster.leader();
+  for (Node* other : cluster.others(leader)) other->pause();
+  EXPECT_GE(leader.put("/kv/a", "1")->status, 500);
+  ASSERT_TRUE(leader.logs(R"("route":"/kv/{key}")")) << leader.output();
+  for (const nlohmann::json& line : lines_of(leader)) {
+    if (line.value("route", "") != "/kv/{key}") continue;
+    EXPECT_GT(line.at("network_ms"), line.at("disk_ms")) << line;
+  }
 }
 
 TEST(LoggedCauses, RestartedPeerCausesNoWarning) {
   Cluster cluster;
   ASSERT_TRUE(cluster.start());
+  std::map<std::string, std::size_t> logged;
+  for (const auto& node : cluster.nodes()) logged[node->id()] = node->output().rfind('\n');
   for (const auto& node : cluster.nodes()) {
     ASSERT_TRUE(node->terminate());
     node->start();
     ASSERT_TRUE(cluster.wait_until_ready());
   }
-  for (const auto& node : cluster.nodes())
-    EXPECT_FALSE(warns_of_connection(*node)) << node->output();
+  // A busy machine causes these events by itself.
+  const std::set<std::string> delays{"standstill", "loop_busy", "slow_disk", "slow_request",
+                                     "leadership_lost"};
+  for (const auto& node : cluster.nodes()) {
+    for (const nlohmann::json& line : lines_of(*node, logged[node->id()]))
+      EXPECT_TRUE(line.at("level") != "warn" || delays.contains(line.value("event", ""))) << line;
+  }
 }
 
 }  // namespace

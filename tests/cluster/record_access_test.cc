@@ -34,5 +34,13 @@ TEST(RecordAccess, CoversAllMembersAndNeedsNoQuorum) {
   EXPECT_EQ(std::move(reader).finish().member, node.id());
 }
 
+TEST(RecordAccess, IsRefusedWhileServerKnowsNoUsers) {
+  Cluster cluster(2);
+  cluster[0].start({"--peers", cluster[1].peer_address()});
+  ASSERT_TRUE(eventually([&] { return cluster[0].status().has_value(); }));
+  for (const char* target : {"/record", "/record/events", "/record/history"})
+    EXPECT_EQ(cluster[0].get(target)->status, 503) << target;
+}
+
 }  // namespace
 }  // namespace anchor::cluster::record_access_test

@@ -42,6 +42,17 @@ void check(const Row& row, void (*prepare)(Stage&)) {
   }
 }
 
+TEST(IncidentRules, NotesNameTimesThatNoRecordCovers) {
+  Stage stage(3);
+  EXPECT_TRUE(find_incidents(stage.records, {Stage::at(0), Stage::at(600)}).notes.empty());
+  stage.drop(3, {400});
+  const auto notes = find_incidents(stage.records, {Stage::at(-3600), Stage::at(900)}).notes;
+  ASSERT_EQ(notes.size(), 3U);
+  EXPECT_TRUE(notes[0].starts_with("the record of n3 ends 3m")) << notes[0];
+  EXPECT_TRUE(notes[1].starts_with("nothing is recorded for the first 1h")) << notes[1];
+  EXPECT_TRUE(notes[2].starts_with("nothing is recorded for the last 5m")) << notes[2];
+}
+
 TEST(IncidentRules, QuietRunsHaveNoIncident) {
   check({"nothing", ""}, [](Stage&) {});
   check({"distant regions", ""}, [](Stage& s) {

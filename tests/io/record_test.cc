@@ -112,6 +112,31 @@ TEST_F(RecordFolder, StartLearnsHowTheLastRunEnded) {
   EXPECT_EQ(read().runs.at(1).ending, Ending::kCrashed);
 }
 
+TEST_F(RecordFolder, EndingIsKnownEvenIfTheLastWriteFails) {
+  const std::string obstacle = record_folder_in(directory_.path()) + "/next";
+  for (const auto& [ending, code] :
+       {std::pair(Ending::kStopped, 0), std::pair(Ending::kFailed, 12)}) {
+    RecordWriter writer = start();
+    ASSERT_TRUE(writer.add(quiet(kStart + 1000)));
+    std::filesystem::create_directory(obstacle);
+    Record last = quiet(kStart + kHour, kHour - 1000);
+    last.runs[0].ending = ending;
+    last.runs[0].code = code;
+    EXPECT_FALSE(writer.add(last));
+    std::filesystem::remove(obstacle);
+    EXPECT_EQ(start().previous_run().value().ending, ending);
+    EXPECT_EQ(start().previous_run().value().code, code);
+  }
+}
+
+TEST_F(RecordFolder, UnreadableFileCountsAsDamage) {
+  constexpr std::uint64_t kTooLarge = 9 << 20;
+  ASSERT_TRUE(start().add(quiet(kStart + 1000)));
+  std::ofstream(record_file_path(directory_.path(), 2)) << "x";
+  std::filesystem::resize_file(record_file_path(directory_.path(), 2), kTooLarge);
+  EXPECT_EQ(read().damaged_bytes, kTooLarge);
+}
+
 TEST_F(RecordFolder, KeepsThreeDaysWhateverTheClockDoes) {
   RecordWriter writer = start();
   for (std::uint64_t file = 1; file <= 470; ++file) {

@@ -1,9 +1,14 @@
 #include <gtest/gtest.h>
 
+#include <mutex>
+
 #include "io/monitor/period_durations.h"
 #include "io/monitor/recent_peaks.h"
+#include "io/record/record_reader.h"
 #include "server/process/standstills.h"
 #include "server/record/cause_log.h"
+#include "server/record/record_thread.h"
+#include "tests/io/temporary_directory.h"
 
 namespace anchor::server::measured_causes_test {
 namespace {
@@ -37,6 +42,25 @@ TEST(MeasuredCauses, StandstillCountsBeforeAndAfterItsTick) {
     EXPECT_EQ(standstills.running(Instant(), Instant(4s)), 1s);
     standstills.tick(Instant(4s));
   }
+}
+
+TEST(MeasuredCauses, StalledDiskHoldsNoCallerUpAndCostsOnlyTheLatestSamples) {
+  const io::TemporaryDirectory directory;
+  std::mutex disk;
+  std::unique_lock stall(disk);
+  RecordThread thread({directory.path(), record::RecordWriter::kLeastBytes, "n1", {}}, [&] {
+    const std::lock_guard lock(disk);
+    return true;
+  });
+  for (std::uint64_t ms = 1000; ms <= 700'000; ms += 1000)
+    thread.add({.runs = {{.last_ms = ms, .samples = {{.end_ms = ms, .length_ms = 1000}}}}});
+  stall.unlock();
+  bool flushed = false;
+  for (int attempt = 0; attempt < 60 && !flushed; ++attempt) flushed = thread.flush();
+  ASSERT_TRUE(flushed);
+  const record::Record read = record::read_directory(directory.path(), {}).value();
+  EXPECT_EQ(read.runs.at(0).samples.size(), 600U);
+  EXPECT_EQ(read.runs.at(0).last_ms, 600'000U);
 }
 
 class LogOfCauses : public testing::Test {

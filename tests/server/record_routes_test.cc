@@ -184,6 +184,28 @@ TEST_F(RecordReading, NoisyRecordIsCondensedWithItsSpike) {
   }));
 }
 
+TEST_F(RecordReading, LoginsDoNotCrowdDamageOutOfCondensedRecord) {
+  record::Run run{.last_ms = 7'200'000};
+  for (std::uint64_t time_ms = 1000; time_ms < run.last_ms; time_ms += 1000)
+    run.events.push_back({time_ms, "info", "login", "{}"});
+  run.events.push_back({run.last_ms, "error", "disk_damaged", "{}"});
+  std::filesystem::create_directory(record::record_folder_in(folder_.path()));
+  std::ofstream(record::record_file_path(folder_.path(), 1))
+      << record::encode_record({.member = "n1", .runs = {run}});
+  record::RecordReader reader({});
+  reader.feed(StoredRecord(folder_.path(), true).packed({0, run.last_ms}).value());
+  const record::Record read = std::move(reader).finish();
+  EXPECT_EQ(read.runs.at(0).events.at(0).kind, "disk_damaged");
+}
+
+TEST_F(RecordReading, EventsFailIfFileIsUnreadable) {
+  const std::string path = record::record_file_path(folder_.path(), 1);
+  std::filesystem::create_directory(record::record_folder_in(folder_.path()));
+  std::ofstream(path) << "x";
+  std::filesystem::resize_file(path, 9 << 20);
+  EXPECT_FALSE(StoredRecord(folder_.path(), true).visit_events({}, [](const record::Event&) {}));
+}
+
 class HistoryOfMembers : public RecordReading {
  protected:
   ~HistoryOfMembers() override { loop_.run(); }
