@@ -29,7 +29,7 @@ test('follows a leader change and failures with the verdicts of anchorctl', asyn
   await shows(page, '#nodes tr:has-text("LEADER") th', 'n2');
   await shows(page, '#replication b', 'n1\nn3');
   await page.getByLabel('Filter events').fill('ELECTED n2');
-  await shows(page, '#events li', /^[\d:]+INFOn2elected leader.*(\n.*elected.*)*$/);
+  await shows(page, '#events li', /^[\d-]+ [\d:]+INFOn2elected leader.*(\n.*elected.*)*$/);
 
   await n3.kill();
   await agreesWithAnchorctl(page, n1, /^DEGRADED: n3 does not answer/);
@@ -112,19 +112,21 @@ test('shows a warning before any number of snapshots, and their sizes with units
   await eventually(() => n1.ctl('cluster', 'transfer', 'n1'));
   const report = async () => JSON.parse(await n1.request('GET', 'cluster'));
   /** @param {{message: string}[]} events */
-  const tellLoss = (events) => events.some(({ message }) => /lost .* to n3/.test(message));
+  const tellKill = (events) => events.some(({ message }) => /last run was killed/.test(message));
   await n3.kill();
-  await eventually(async () => assert.ok(tellLoss((await report()).warnings)));
-  while (tellLoss((await report()).events)) {
+  await n3.start();
+  await eventually(async () => assert.ok(tellKill((await report()).warnings)));
+  while (tellKill((await report()).events)) {
     for (let count = 0; count < 10; ++count) {
       await n1.put('a', 'x'.repeat(4000));
-      await Promise.all([n1, n2].map((each) => eventually(() => each.request('POST', 'snapshot'))));
+      await Promise.all([n1, n2, n3].map((each) =>
+        eventually(() => each.request('POST', 'snapshot'))));
     }
   }
 
   const page = await openConsole(t, n1);
   await shows(page, '#events .level', /^(WARN\n)+INFO(\nINFO)*$/);
-  await shows(page, '#events p', /lost the connection to n3/);
+  await shows(page, '#events p', /the last run was killed/);
   await shows(page, '#events p', /taken a snapshot at index \d+ of [\d.]+ KiB/);
   await page.getByLabel('Warnings first').uncheck();
   await shows(page, '#events .level', /INFO\nWARN/);

@@ -189,7 +189,7 @@ test('pages, selects and edits with the keyboard alone', async (t) => {
   const type = async (sequence) => {
     for (const key of sequence.split(' ')) await page.keyboard.press(key);
   };
-  await type('Tab Tab Enter');
+  await type('Tab Tab Tab Enter');
   await shows(page, '#key-count', '121');
   await type('Tab Tab Tab Tab k /');
   await shows(page, '#key-count', '120');
