@@ -124,12 +124,9 @@ bool Server::run(const std::function<void()>& listening) {
   const bool listens = listen();
   if (listens) {
     if (listening) listening();
-    if (options_.record_bytes > 0) {
-      record_.emplace(options_, id_, directory_, log_,
-                      [this](Metrics& metrics) { clients_.collect(metrics); });
-    } else {
-      record::remove_record_files(directory_.path());
-    }
+    // A first record waits for membership, so that a waiting takeover leaves etcd's directory
+    // alone.
+    if (!record::list_record_files(directory_.path()).empty()) begin_record();
     sampler_.start();
     begin();
     tick_timer_.start(0ms, ClusterMonitor::kTickInterval);
@@ -140,6 +137,12 @@ bool Server::run(const std::function<void()>& listening) {
   }
   loop_.run();
   return listens;
+}
+
+void Server::begin_record() {
+  if (options_.record_bytes == 0) return record::remove_record_files(directory_.path());
+  record_.emplace(options_, id_, directory_, log_,
+                  [this](Metrics& metrics) { clients_.collect(metrics); });
 }
 
 Result<void> Server::open_ports() {
@@ -367,6 +370,7 @@ void Server::become_member(ResumeMember member) {
       .disk_reserve_bytes = options_.disk_reserve_bytes,
       .directory = options_.dir,
       .advertise = options_.advertise};
+  if (!record_) begin_record();
   node_ = std::make_unique<Node>(loop_.get(), options, directory_, std::move(opened), transport_,
                                  memory_, log_, node_handlers());
   if (record_) record_->set_cluster_id(hex16(node_->raft().state().cluster_id.value()));

@@ -52,6 +52,7 @@ class Server {
   bool listen();
   Result<void> open_ports();
   void begin();
+  void begin_record();
   bool turn();
   void tick();
   void reload();
@@ -94,7 +95,7 @@ class Server {
   std::unique_ptr<Node> node_;
   std::unique_ptr<AddressChange> addresses_;
   std::optional<UnconfirmedCommit> unconfirmed_;
-  std::optional<RecordKeeper> record_;  // from listening on, unless the record is off
+  std::optional<RecordKeeper> record_;  // empty if the record is off, or has not begun
   Sampler sampler_{loop_.get(), clients_, memory_, log_, sampler_handlers()};
   Turns turns_;
   io::Timer tick_timer_;

@@ -87,7 +87,7 @@ RecordKeeper::RecordKeeper(const Options& options, const std::string& id,
     thread_.flush();
   });
   hand_over();
-  // The loop does not run yet. A crash in its first turn needs the file for its last word.
+  // The server does not serve yet. A crash in its first step needs the file for its last word.
   thread_.flush();
 }
 
