@@ -74,8 +74,9 @@ std::vector<std::string> evidence_of(const ClusterPast& past, const FoundFaults&
             : "the records show no cause");
   }
   Names missing = past.unrecorded_in(span);
-  std::erase_if(missing,
-                [&](const std::string& name) { return found.absent.at(name).overlaps(span); });
+  std::erase_if(missing, [&](const std::string& name) {
+    return found.absent.at(name).overlaps(span.blurred());
+  });
   if (missing.empty() &&
       (cause == Cause::kUnknown || cause == Cause::kSlowDisk || !episode.fault.links.empty()))
     lines.front() += normal_text(past, found, span);

@@ -23,11 +23,6 @@ bool can_merge_samples(const Sample& first, const Sample& next, std::uint64_t lo
          std::ranges::equal(first.links, next.links, {}, &Link::peer, &Link::peer);
 }
 
-Ending ending_by(io::LastWord word) {
-  if (word.is_signal) return Ending::kCrashed;
-  return word.code == 0 ? Ending::kStopped : Ending::kFailed;
-}
-
 }  // namespace
 
 void sort_by_time(Run& run) {
@@ -58,7 +53,7 @@ void RecordReader::read_waiting(bool is_last) {
 std::size_t RecordReader::read_next(std::string_view bytes, bool is_last) {
   if (const auto word = io::decode_last_word(bytes)) {
     if (took_last_block_) {
-      record_.runs.back().ending = ending_by(*word);
+      record_.runs.back().ending = word->is_signal ? Ending::kCrashed : Ending::kFailed;
       record_.runs.back().code = word->code;
     }
     return io::LastWord::kBytes;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <ranges>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -105,9 +106,19 @@ Result<void> RecordWriter::add(Record news) {
       write(news, file_ms_ >= kRecordFileMs || appended_bytes_ > kMostAppendedBytes);
   if (written) return written;
   file_.reset();
-  // On a full disk, these few bytes nearly always fit into the file's last block.
-  if (run.ending != Ending::kUnknown) io::leave_last_word({.code = run.code});
+  if (run.ending != Ending::kUnknown) append_ending();
   return written;
+}
+
+// Even on a full disk, these few bytes mostly fit into the last disk block of the newest file.
+void RecordWriter::append_ending() const {
+  const std::vector<RecordFile> files = list_record_files(directory_);
+  if (files.empty()) return;
+  const Record ending{.member = newest_.member,
+                      .cluster_id = newest_.cluster_id,
+                      .runs = {newest_.runs.front().without_lists()}};
+  if (const auto file = io::File::open(files.back().path, O_WRONLY | O_APPEND))
+    std::ignore = append_to_record(*file, encode_record(ending));
 }
 
 void RecordWriter::begin_next_file() {

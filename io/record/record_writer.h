@@ -34,6 +34,7 @@ class RecordWriter {
   void follow_first_jump(const Run& news);
   Result<void> write(const Record& news, bool packs);
   Result<io::File> replace(std::uint64_t number, const std::string& bytes) const;
+  void append_ending() const;
   void trim(std::uint64_t kept_bytes) const;
   void begin_next_file();
 

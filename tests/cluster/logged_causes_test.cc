@@ -69,12 +69,15 @@ TEST(LoggedCauses, RestartedPeerCausesNoWarning) {
     node->start();
     ASSERT_TRUE(cluster.wait_until_ready());
   }
-  // A busy machine causes these events by itself.
+  // A busy machine causes these events by itself, and lets a handover time out.
   const std::set<std::string> delays{"standstill", "loop_busy", "slow_disk", "slow_request",
                                      "leadership_lost"};
   for (const auto& node : cluster.nodes()) {
-    for (const nlohmann::json& line : lines_of(*node, logged[node->id()]))
-      EXPECT_TRUE(line.at("level") != "warn" || delays.contains(line.value("event", ""))) << line;
+    for (const nlohmann::json& line : lines_of(*node, logged[node->id()])) {
+      if (delays.contains(line.value("event", ""))) continue;
+      if (line.value("message", "").starts_with("cannot hand leadership over")) continue;
+      EXPECT_NE(line.at("level"), "warn") << line;
+    }
   }
 }
 

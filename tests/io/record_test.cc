@@ -126,6 +126,7 @@ TEST_F(RecordFolder, EndingIsKnownEvenIfTheLastWriteFails) {
     std::filesystem::remove(obstacle);
     EXPECT_EQ(start().previous_run().value().ending, ending);
     EXPECT_EQ(start().previous_run().value().code, code);
+    EXPECT_EQ(start().previous_run().value().last_ms, kStart + kHour);
   }
 }
 
