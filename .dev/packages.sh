@@ -74,7 +74,7 @@ install_node() {
 install_npm_packages() {
   local folder
   install_node
-  for folder in tests/console tests/kubernetes; do
+  for folder in tests/console tests/docs/recipes tests/kubernetes; do
     [[ $folder/node_modules/.package-lock.json -nt $folder/package-lock.json ]] ||
       npm ci --prefix "$folder" --ignore-scripts --no-audit --no-fund
   done
