@@ -67,10 +67,26 @@ export async function send(path, signal, body) {
 /**
  * Returns the answer to a request, or throws an ApiError.
  * @param {string} path
- * @param {{body?: object, timeoutMs?: number}} [options]
+ * @param {{body?: object, timeoutMs?: number, parse?: (text: string) => any}} [options]
  * @returns {Promise<{json: any, headers: Headers}>}
  */
-export async function ask(path, { body, timeoutMs = 5000 } = {}) {
+export async function ask(path, { body, timeoutMs = 5000, parse = JSON.parse } = {}) {
   const response = await send(path, AbortSignal.timeout(timeoutMs), body);
-  return { json: await response.json().catch(throwNoAnswer), headers: response.headers };
+  const json = await response.text().then(parse).catch(throwNoAnswer);
+  return { json, headers: response.headers };
+}
+
+/** Yields a response's text as it arrives, or throws an ApiError. @param {Response} response */
+export async function* chunksOf({ body }) {
+  if (!body) return;
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  try {
+    for (;;) {
+      const { done, value } = await reader.read().catch(throwNoAnswer);
+      if (done) return;
+      yield value;
+    }
+  } finally {
+    reader.cancel().catch(() => {}); // frees the connection if the caller stops early
+  }
 }

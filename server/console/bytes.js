@@ -15,7 +15,7 @@ export function fromText(text) {
 }
 
 /** Returns null if the bytes are not UTF-8. @param {Bytes} bytes */
-function toText(bytes) {
+export function toText(bytes) {
   try {
     return utf8.decode(new Uint8Array(bytes.length).map((_, at) => bytes.charCodeAt(at)));
   } catch {

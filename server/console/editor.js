@@ -3,6 +3,7 @@
 import { escaped, fromReadable, readable, unescaped } from './bytes.js';
 import { announce, attempt, byId, messageOf, onSubmit, setText } from './dom.js';
 import { grouped } from './format.js';
+import { formatJson, jsonDocument, parseJson } from './json_text.js';
 import { permissions } from './permissions.js';
 import { compareAndSwap } from './store.js';
 
@@ -22,6 +23,8 @@ let original = null;
 /** @type {Notation} */
 let notation = 'text';
 let unsaved = false;
+/** The broken JSON that the user has agreed to save. @type {Bytes | null} */
+let agreed = null;
 /** @type {(key: Bytes) => void} */
 let onSaved;
 
@@ -33,6 +36,8 @@ let onSaved;
 export function openEditor(key, item, whenSaved) {
   original = item;
   onSaved = whenSaved;
+  agreed = null;
+  byId('editor-format').hidden = !jsonDocument(item?.value ?? '');
   setText(byId('editor-title'), item ? 'Edit key' : 'New key');
   keyField.value = escaped(key);
   keyField.readOnly = item !== null;
@@ -67,6 +72,44 @@ function switchNotation() {
     escapesBox.checked = true;
     setText(byId('editor-problem'), messageOf(error));
   }
+}
+
+async function formatValue() {
+  const value = fromReadable(valueField.value, notation);
+  const json = formatJson(value);
+  if (json === null) {
+    const problem = jsonProblem(value) || 'the value is too large, or not an object or array';
+    throw new Error(`Not formatted: ${problem}.`);
+  }
+  // Typed control characters need the notation with escapes.
+  const shown = readable(json);
+  showValue(shown.notation === 'text' && notation === 'crlf' ? { ...shown, notation } : shown);
+  unsaved = true;
+}
+
+/** Returns why a value is not JSON; empty if it is. @param {Bytes} value */
+function jsonProblem(value) {
+  try {
+    parseJson(value);
+    return '';
+  } catch (error) {
+    return messageOf(error);
+  }
+}
+
+/**
+ * Throws if broken JSON would replace valid JSON, unless the user agrees.
+ * @param {Item | null} expected @param {Bytes} value
+ */
+function confirmBrokenJson(expected, value) {
+  if (value === agreed || !expected || !jsonDocument(expected.value)) return;
+  const problem = jsonProblem(value);
+  if (!problem) return;
+  if (!confirm(`The stored value is valid JSON, but yours is not:\n${problem}\n\nSave anyway?`)) {
+    valueField.focus();
+    throw new Error(`Not saved: the value is not valid JSON. ${problem}.`);
+  }
+  agreed = value;
 }
 
 function clearConflict() {
@@ -108,6 +151,7 @@ async function save(expected) {
     throw new Error(`Not saved: the value has ${grouped(value.length)} bytes, ` +
       `and the limit is ${grouped(MAX_VALUE_BYTES)}.`);
   }
+  confirmBrokenJson(expected, value);
   // Text that is typed during the request would be lost when the dialog closes.
   keyField.readOnly = valueField.readOnly = true;
   const { done, found } = await writeIfAllowed(key, expected, value).finally(() => {
@@ -124,6 +168,7 @@ async function save(expected) {
 onSubmit(form, () => save(original));
 escapesBox.onchange = switchNotation;
 keyField.oninput = clearConflict;
+byId('editor-format').onclick = () => attempt(form, formatValue);
 form.addEventListener('input', ({ target }) => {
   if (target !== escapesBox) unsaved = true;
 });

@@ -1,23 +1,28 @@
-// Lists the keys with a prefix, a page at a time.
+// Lists the keys with a prefix, a page at a time: one level of folders, or all keys.
 import { statusOf } from './api.js';
 import { escaped, unescaped } from './bytes.js';
 import { byId, element, messageOf, setChildren, setText } from './dom.js';
 import { grouped } from './format.js';
 import { permissions } from './permissions.js';
+import { counted, keyElement } from './phrases.js';
 import { repeat } from './repeat.js';
-import { currentRoute, linkTo } from './route.js';
+import { currentRoute, folderOf, linkTo } from './route.js';
 import { listKeys, PAGE_KEYS, STALE_NOTE } from './store.js';
 
-/** @import {Bytes} from './bytes.js' */
-/** @import {Item} from './store.js' */
+/**
+ * Where a page begins, and how many keys precede it.
+ * @typedef {{cursor: string, skipped: number}} Start
+ */
 
 const TYPING_PAUSE_MS = 200;
 const input = byId('prefix', HTMLInputElement);
+const flatBox = byId('flat', HTMLInputElement);
 const list = byId('key-list');
 const note = byId('list-note');
 
 let prefix = '';
-/** The first keys of the pages after the first, up to the current one. @type {Bytes[]} */
+let flat = false;
+/** The pages after the first, up to the current one. @type {Start[]} */
 let starts = [];
 /** Null until the current page is read. @type {Awaited<ReturnType<listKeys>> | null} */
 let page = null;
@@ -30,19 +35,24 @@ export function stopKeyList() {
 
 /** Shows the keys of the current route, and keeps them up to date. */
 export function startKeyList() {
-  if (currentRoute().prefix !== prefix) {
-    prefix = currentRoute().prefix;
-    starts = [];
+  const route = currentRoute();
+  if (route.prefix !== prefix || route.flat !== flat) {
+    ({ prefix, flat } = route);
+    starts = history.state?.starts ?? [];
     forgetPage();
     if (!typing) input.value = escaped(prefix);
   }
+  // The browser's back button returns to the same page of a folder.
+  if ((history.state?.starts.length ?? 0) !== starts.length) history.replaceState({ starts }, '');
+  flatBox.checked = flat;
+  showPath();
   stopKeyList();
   polling = new AbortController();
   const { signal } = polling;
   repeat(2000, signal, async () => {
     try {
       if (!(await mayList(signal))) return;
-      const read = await listKeys(prefix, starts.at(-1) ?? '');
+      const read = await listKeys(prefix, starts.at(-1)?.cursor ?? '', { folders: !flat });
       if (signal.aborted) return;
       page = read;
       setText(note, page.stale ? STALE_NOTE : '');
@@ -61,12 +71,12 @@ export function startKeyList() {
 async function mayList(signal) {
   const may = await permissions();
   if (signal.aborted) return false;
-  if (may.allowsList(prefix)) return true;
+  if (flat ? may.allowsList(prefix) : may.allowsPart(prefix)) return true;
   stopKeyList();
   forgetPage();
   show();
   const links = may.readablePrefixes().map((start) =>
-    element('a', { href: linkTo({ prefix: start }) }, element('bdi', { dir: 'ltr' }, escaped(start))));
+    element('a', { href: linkTo({ prefix: start }) }, keyElement(start)));
   const text = may.read.length === 0 ? 'You may not read any keys.'
     : `Enter a prefix that you may read${links.length > 0 ? ':' : '.'}`;
   note.replaceChildren(text, ...links.flatMap((link) => [' ', link]));
@@ -89,39 +99,66 @@ function noteFailure(error) {
   }
 }
 
+/** Shows a link to each folder above the listed keys. */
+function showPath() {
+  const names = prefix.match(/[^/]*\//g) ?? [];
+  const steps = ['', ...names].map((name, depth) => {
+    const folder = names.slice(0, depth).join('');
+    return element('li', {}, element('a',
+      { href: linkTo({ prefix: folder }), 'aria-current': String(folder === prefix) },
+      name ? keyElement(name) : 'Top'));
+  });
+  setChildren(byId('path'), steps);
+}
+
+const skippedKeys = () => starts.at(-1)?.skipped ?? 0;
+
 function show() {
-  showItems(page?.items ?? []);
-  // The server counts from the start of the page.
-  const count = starts.length * PAGE_KEYS + (page?.count ?? 0);
-  const pages = Math.max(starts.length + 1, Math.ceil(count / PAGE_KEYS));
+  showEntries(entries());
+  // The server counts from the start of the page. It counts keys, and not folders.
+  const count = skippedKeys() + (page?.count ?? 0);
+  const number = starts.length + 1;
+  const pages = page?.cursor ? Math.ceil(count / PAGE_KEYS) : number;
+  const total = flat || !page?.cursor ? ` of ${grouped(pages)}` : '';
   setText(byId('key-count'), page ? grouped(count) : '');
-  setText(byId('page-number'), page ? `page ${starts.length + 1} of ${grouped(pages)}` : '');
+  setText(byId('page-number'), page ? `page ${number}${total}` : '');
   byId('no-keys').hidden = page?.count !== 0;
   // Unlike `disabled`, this leaves the focus on the button.
   byId('previous-page').ariaDisabled = String(starts.length === 0);
-  byId('next-page').ariaDisabled = String(!page?.next);
+  byId('next-page').ariaDisabled = String(!page?.cursor);
 }
 
-/** @param {Item[]} items */
-function showItems(items) {
+/** Returns the page's keys and folders in the order of their bytes. */
+function entries() {
+  const keys = (page?.items ?? []).map(({ key, revision }) =>
+    ({ path: key, kind: 'key', href: linkTo({ key }), detail: `rev ${grouped(revision)}` }));
+  const folders = (page?.folders ?? []).map(({ prefix: path, count }) =>
+    ({ path, kind: 'folder', href: linkTo({ prefix: path }), detail: counted(count, 'key') }));
+  return [...keys, ...folders].sort((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+/** @param {ReturnType<entries>} shown */
+function showEntries(shown) {
   const selected = currentRoute().key;
+  const above = flat ? 0 : folderOf(prefix).length;
   const focused = list.querySelector('li:focus-within')?.getAttribute('data-id');
-  const tabStop = [focused, selected, items[0]?.key]
-    .find((key) => items.some((item) => item.key === key));
-  setChildren(list, items.map(({ key, revision }) => {
+  const tabStop = [focused, selected, shown[0]?.path]
+    .find((wanted) => shown.some(({ path }) => path === wanted));
+  setChildren(list, shown.map(({ path, kind, href, detail }) => {
     const attributes = {
-      href: linkTo({ key }),
-      tabindex: key === tabStop ? '0' : '-1',
-      'aria-current': String(key === selected),
+      href,
+      class: kind,
+      tabindex: path === tabStop ? '0' : '-1',
+      'aria-current': String(kind === 'key' && path === selected),
     };
-    return element('li', { 'data-id': key }, element('a', attributes,
-      element('bdi', { dir: 'ltr' }, escaped(key)),
-      element('span', { class: 'faint' }, `rev ${grouped(revision)}`)));
+    // A key may have the same name as its folder.
+    return element('li', { 'data-id': path }, element('a', attributes,
+      keyElement(path.slice(above) || path), element('span', { class: 'faint' }, detail)));
   }));
   if (focused && focused !== tabStop) (list.querySelector('a') ?? input).focus();
 }
 
-/** @param {Bytes[]} newStarts */
+/** @param {Start[]} newStarts */
 function turnPage(newStarts) {
   starts = newStarts;
   forgetPage();
@@ -145,7 +182,12 @@ input.oninput = () => {
 };
 byId('previous-page').onclick = () => turnPage(starts.slice(0, -1));
 byId('next-page').onclick = () => {
-  if (page?.next) turnPage([...starts, page.next]);
+  if (!page?.cursor) return;
+  const onPage = page.folders.reduce((sum, { count }) => sum + count, page.items.length);
+  turnPage([...starts, { cursor: page.cursor, skipped: skippedKeys() + onPage }]);
+};
+flatBox.onchange = () => {
+  location.hash = linkTo({ flat: flatBox.checked });
 };
 list.addEventListener('keydown', (event) => {
   const links = [...list.querySelectorAll('a')];

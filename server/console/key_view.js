@@ -1,14 +1,18 @@
 // Shows the selected key, and offers the changes that the user may make.
 import { escaped, readable } from './bytes.js';
 import { confirmDeletion } from './deletion.js';
-import { byId, pair, setChildren, setText } from './dom.js';
+import { byId, element, pair, setChildren, setText } from './dom.js';
 import { openEditor } from './editor.js';
 import { followKey } from './follow_key.js';
 import { amount, grouped } from './format.js';
 import { openHistory } from './key_history.js';
+import { LeaseStatuses, timeLeft } from './leases.js';
 import { permissions } from './permissions.js';
-import { currentRoute, linkTo } from './route.js';
+import { leaseLink } from './phrases.js';
+import { repeat } from './repeat.js';
+import { currentRoute, folderOf, linkTo, linkToKey } from './route.js';
 import { STALE_NOTE } from './store.js';
+import { formatted, kubernetesFacts } from './value_formats.js';
 
 /** @import {Bytes} from './bytes.js' */
 /** @import {KeyState} from './follow_key.js' */
@@ -16,6 +20,7 @@ import { STALE_NOTE } from './store.js';
 
 // Browsers take seconds to lay out a megabyte of text.
 const PREVIEW_CHARACTERS = 32_768;
+const exactBox = byId('exact', HTMLInputElement);
 
 let key = '';
 /** @type {KeyState} */
@@ -25,6 +30,7 @@ let shown = null;
 /** Null until the server has answered. @type {boolean | null} */
 let readOnly = null;
 let showsAll = false;
+let leases = new LeaseStatuses();
 let following = new AbortController();
 let frame = 0;
 
@@ -52,6 +58,26 @@ export function startKeyView() {
     frame ||= requestAnimationFrame(show);
   });
   checkRights(following.signal);
+  followLease(following.signal);
+}
+
+/** @param {AbortSignal} signal */
+function followLease(signal) {
+  leases = new LeaseStatuses();
+  repeat(500, signal, async () => {
+    // Without a quorum, the lease is shown without its time.
+    await leases.refresh(shown?.lease ? [shown.lease] : [], signal).catch(() => {});
+    showLease();
+  });
+}
+
+function showLease() {
+  const id = shown?.lease;
+  if (!id) return setChildren(byId('key-lease'), []);
+  const status = leases.get(id);
+  const left = status ? ` (${timeLeft(status)}${status.state === 'live' ? ' left' : ''})` : '';
+  setChildren(byId('key-lease'),
+    [element('div', {}, element('dt', {}, 'lease'), element('dd', {}, leaseLink(id), left))]);
 }
 
 /** @param {AbortSignal} signal */
@@ -74,6 +100,7 @@ function show() {
   setText(byId('key-name'), escaped(key));
   setText(byId('no-value'), item === null ? 'This key does not exist.' : '');
   byId('value').hidden = !item;
+  showLease();
   const failure = problem && `${item ? 'Old data' : 'Cannot read the key'}: ${problem}.`;
   const warning = failure || (stale ? STALE_NOTE : '');
   setText(byId('value-note'), warning);
@@ -90,26 +117,38 @@ function show() {
 }
 
 function showItem() {
-  const { text, notation } = readable(shown?.value ?? '');
+  const value = shown?.value ?? '';
+  const exact = readable(value);
+  const laidOut = formatted(value);
+  const differs = laidOut !== null && laidOut.text !== exact.text.trimEnd();
+  const used = differs && !exactBox.checked ? laidOut : null;
+  const { text } = used ?? exact;
   const cut = !showsAll && text.length > PREVIEW_CHARACTERS;
   setText(byId('value'), cut ? `${text.slice(0, PREVIEW_CHARACTERS)}…` : text);
   byId('show-all').hidden = !cut;
-  setText(byId('value-size'), shown ? amount(shown.value.length) : '');
-  const facts = [];
+  byId('exact-choice').hidden = !differs;
+  setText(byId('value-size'), shown ? amount(value.length) : '');
+  const facts = kubernetesFacts(value).map(([name, fact]) => pair(name, fact));
   if (shown) facts.push(pair('version', grouped(shown.version)));
   if (shown) facts.push(pair('rev', grouped(shown.revision)));
-  if (shown?.lease) facts.push(pair('lease', String(shown.lease)));
-  if (notation === 'crlf') facts.push(pair('line ends', 'CRLF'));
-  if (notation === 'escapes') facts.push(pair('shown with', '\\xNN escapes'));
+  if (exact.notation === 'crlf') facts.push(pair('line ends', 'CRLF'));
+  if (used?.format === 'JSON') facts.push(pair('shown as', 'formatted JSON'));
+  if (used?.format === 'protobuf') facts.push(pair('shown as', 'protobuf fields'));
+  else if (used ? used.hasEscapes : exact.notation === 'escapes') {
+    facts.push(pair('shown with', '\\xNN escapes'));
+  }
   setChildren(byId('key-facts'), facts);
 }
 
 /** Selects a key that the user has written, and refreshes the list. @param {Bytes} written */
 function select(written) {
+  const { prefix, flat } = currentRoute();
+  const listed = flat || (written.startsWith(prefix) && folderOf(written) === folderOf(prefix));
   if (written === key) dispatchEvent(new HashChangeEvent('hashchange'));
-  else location.hash = linkTo({ key: written });
+  else location.hash = listed ? linkTo({ key: written }) : linkToKey(written);
 }
 
+exactBox.onchange = showItem;
 byId('new-key').onclick = () => openEditor(currentRoute().prefix, null, select);
 byId('edit').onclick = () => openEditor(key, shown, select);
 byId('delete').onclick = () => shown && confirmDeletion(shown, select);

@@ -5,6 +5,7 @@ import { byId } from './dom.js';
 import { followIncidents } from './incidents.js';
 import { startKeyList, stopKeyList } from './key_list.js';
 import { startKeyView, stopKeyView } from './key_view.js';
+import { followLeases } from './lease_view.js';
 import { currentRoute, linkTo, VIEWS } from './route.js';
 import { isSigningIn, setUpSignIn } from './sign_in.js';
 import { showUsage } from './usage.js';
@@ -16,20 +17,22 @@ let polling = new AbortController();
 let table = { route: '', loading: new AbortController() };
 
 /** @param {string} view */
-const needsMonitor = (view) => view !== 'keys' && view !== 'usage';
+const needsMonitor = (view) => !['keys', 'leases', 'usage'].includes(view);
 
 function allowedView() {
   const { view } = currentRoute();
   return cluster === 'forbidden' && needsMonitor(view) ? 'keys' : view;
 }
 
-/** Loads the incidents, clients or usage, unless they are shown already. @param {string} view */
+/** Loads a view other than the cluster and the keys, unless it is shown. @param {string} view */
 function loadTable(view) {
-  const route = view + location.hash;
+  // The page of leases follows the route itself, and so keeps its place in long lists.
+  const route = view === 'leases' ? view : view + location.hash;
   if (route === table.route) return;
   table.loading.abort();
   table = { route, loading: new AbortController() };
   if (view === 'incidents') followIncidents(table.loading.signal);
+  if (view === 'leases') followLeases(table.loading.signal);
   if (view === 'clients') followClients(table.loading.signal);
   if (view === 'usage') showUsage(table.loading.signal);
 }

@@ -18,6 +18,14 @@ function rangeOf({ prefix, from = '', to, key_encoding }) {
   return { start, end: to === undefined ? BEYOND : decoded(to, key_encoding) };
 }
 
+/** Returns the least key at or after a bound, or null if none exists. @param {Bytes} bound */
+function asKey(bound) {
+  if (!bound.endsWith(BEYOND)) return bound;
+  const stem = bound.slice(0, -1).replace(/\xff+$/, '');
+  if (!stem) return null;
+  return stem.slice(0, -1) + String.fromCharCode(stem.charCodeAt(stem.length - 1) + 1);
+}
+
 class Permissions {
   /**
    * @param {{enabled: boolean, user?: string, rights?: string[], read?: Keys[],
@@ -26,6 +34,7 @@ class Permissions {
   constructor({ enabled, user, rights = [], read = [], write = [] }) {
     const all = !enabled || rights.includes('root');
     this.user = user ?? '';
+    this.isRoot = all;
     this.monitors = all || rights.includes('monitor') || rights.includes('operate');
     this.read = (all ? [{}] : read).map(rangeOf);
     this.write = (all ? [{}] : write).map(rangeOf);
@@ -42,6 +51,29 @@ class Permissions {
     const reached = this.read.reduce((at, { start, end }) =>
       (start <= at && at < end ? end : at), prefix);
     return reached >= prefix + BEYOND;
+  }
+
+  /** Returns whether the user may read any key with this prefix. @param {Bytes} prefix */
+  allowsPart(prefix) {
+    return this.readableParts(prefix, '').length > 0;
+  }
+
+  /**
+   * Returns ascending, disjoint ranges with the readable keys that have a prefix.
+   * @param {Bytes} prefix @param {Bytes} from the least key
+   */
+  readableParts(prefix, from) {
+    const parts = [];
+    let at = from > prefix ? from : prefix;
+    for (const range of this.read) {
+      const start = range.start > at ? range.start : at;
+      const end = range.end < prefix + BEYOND ? range.end : prefix + BEYOND;
+      const bounds = { start: asKey(start), end: asKey(end) };
+      if (bounds.start === null || (bounds.end !== null && bounds.start >= bounds.end)) continue;
+      parts.push({ start: bounds.start, end: bounds.end });
+      at = end;
+    }
+    return parts;
   }
 
   readablePrefixes() {

@@ -1,15 +1,20 @@
 // Reads, watches and writes keys. Keys travel in parameters and bodies, never in a path, where the
 // browser would resolve "..".
-import { ask, send } from './api.js';
+import { ask, chunksOf, send } from './api.js';
 import { fromText, toUrl } from './bytes.js';
 
 /** @import {ApiError} from './api.js' */
 /** @import {Bytes} from './bytes.js' */
-/** @typedef {{key: Bytes, value: Bytes, revision: number, version: number, lease: number}} Item */
+/**
+ * @typedef {{key: Bytes, value: Bytes, revision: number, created: number, version: number,
+ *   lease: bigint}} Item
+ * @typedef {{prefix: Bytes, count: number}} Folder
+ */
 
 export const PAGE_KEYS = 100;
 export const STALE_NOTE =
   'Stale read: this server has not caught up with a leader, and may lack newer writes.';
+const SCAN_KEYS = 500;
 const STALE_MS = 3000;
 const VALUE_TIMEOUT_MS = 30_000;
 // The longest encoded key that fits twice into the 8 KiB that proxies allow for a request line.
@@ -21,37 +26,74 @@ export const decoded = (text, encoding) => (encoding === 'base64' ? atob(text) :
 /** @param {Bytes} key */
 const keyFields = (key) => ({ key: btoa(key), key_encoding: 'base64' });
 
+/**
+ * Parses an answer with the ids of leases as strings, since JavaScript rounds numbers above 2^53.
+ * The pattern cannot match inside a string, where quotes are escaped.
+ * @param {string} text
+ */
+const parse = (text) => JSON.parse(text.replace(/([{,]"lease":)(\d+)/g, '$1"$2"'));
+
 /** @param {Record<string, any>} json @returns {Item} */
 function itemOf(json) {
   return {
     key: decoded(json.key, json.key_encoding),
     value: decoded(json.value ?? '', json.encoding),
     revision: json.mod_revision,
+    created: json.create_revision,
     version: json.version,
-    lease: json.lease,
+    lease: BigInt(json.lease),
   };
 }
 
 /**
  * Reads this server's copy of a range, which needs no quorum.
  * @param {string} query @param {number} [timeoutMs]
- * @returns {Promise<{items: Item[], count: number, next: Bytes | null, revision: number,
- *   stale: boolean}>}
+ * @returns {Promise<{items: Item[], folders: Folder[], count: number, cursor: string | null,
+ *   revision: number, stale: boolean}>}
  */
 async function readRange(query, timeoutMs) {
-  const { json, headers } = await ask(`kv/?${query}&consistency=stale`, { timeoutMs });
+  const { json, headers } = await ask(`kv/?${query}&consistency=stale`, { timeoutMs, parse });
   return {
     items: json.kvs.map(itemOf),
+    folders: (json.folders ?? []).map((/** @type {Record<string, any>} */ folder) =>
+      ({ prefix: decoded(folder.prefix, folder.key_encoding), count: folder.count })),
     count: json.count,
-    next: json.more ? decoded(json.next, json.next_encoding) : null,
+    cursor: json.cursor ?? null,
     revision: json.revision,
     stale: Number(headers.get('Anchor-Age-Ms') ?? Infinity) > STALE_MS,
   };
 }
 
-/** Returns a page of keys without values. @param {Bytes} prefix @param {Bytes} start */
-export function listKeys(prefix, start) {
-  return readRange(`prefix=${toUrl(prefix)}&start=${toUrl(start)}&keys=true&limit=${PAGE_KEYS}`);
+/**
+ * Returns a page of keys without values. With `folders`, these are the keys and folders of one
+ * level, and the server leaves out what the user may not read.
+ * @param {Bytes} prefix @param {string} cursor empty for the first page
+ * @param {{folders: boolean}} options
+ */
+export function listKeys(prefix, cursor, { folders }) {
+  return readRange(
+    `prefix=${toUrl(prefix)}&cursor=${cursor}&folders=${folders}&keys=true&limit=${PAGE_KEYS}`);
+}
+
+/**
+ * Yields the pages of the keys that have a prefix and are in one of the ranges, without values. All
+ * pages show the same revision.
+ * @param {Bytes} prefix @param {{start: Bytes, end: Bytes | null}[]} ranges
+ * @param {{folders: boolean}} options as for listKeys()
+ */
+export async function* scanKeys(prefix, ranges, { folders }) {
+  let revision = '';
+  for (const { start, end } of ranges) {
+    const until = end === null ? '' : `&end=${toUrl(end)}`;
+    const bounds = `prefix=${toUrl(prefix)}&start=${toUrl(start)}${until}`;
+    for (let cursor = /** @type {string | null} */ (''); cursor !== null;) {
+      const page = await readRange(
+        `${bounds}&cursor=${cursor}&folders=${folders}&keys=true&limit=${SCAN_KEYS}${revision}`);
+      revision = `&revision=${page.revision}`;
+      cursor = page.cursor;
+      yield page;
+    }
+  }
 }
 
 /** @param {Bytes} key @param {{withValue: boolean}} options */
@@ -79,23 +121,23 @@ export async function watchKey(key, after, signal, onChange) {
 }
 
 /**
- * Reports the events of a watch, until it ends.
+ * Reports the events of a watch until it ends. Returns the revision after which the watch began.
  * @param {string} query @param {AbortSignal} signal
  * @param {(type: string, json: Record<string, any>) => void} onEvent
  */
 async function readEvents(query, signal, onEvent) {
-  const { body } = await send(`watch?${query}`, signal);
-  if (!body) return;
-  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  let firstId;
   let rest = '';
-  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
-    const events = (rest + chunk.value).split('\n\n');
+  for await (const chunk of chunksOf(await send(`watch?${query}`, signal))) {
+    const events = (rest + chunk).split('\n\n');
     rest = events.pop() ?? '';
     for (const event of events) {
+      firstId ??= /^id: (\d+)$/.exec(event)?.[1];
       const [, type, data] = /event: (\w+)\ndata: ([^\n]*)/.exec(event) ?? [];
-      if (type && data) onEvent(type, JSON.parse(data));
+      if (type && data) onEvent(type, parse(data));
     }
   }
+  return Number(firstId ?? 0);
 }
 
 /**
@@ -104,26 +146,40 @@ async function readEvents(query, signal, onEvent) {
  */
 
 /**
- * Returns the newest versions of a key in the cluster's history, the newest first.
+ * @typedef {object} KeyHistory
+ * @property {Version[]} versions the newest first
+ * @property {boolean} more whether the cluster has older versions than these
+ * @property {number} oldest the oldest revision that is not compacted
+ */
+
+/**
+ * Returns the newest versions of a key in the cluster's history.
  * @param {Bytes} key @param {number} most @param {AbortSignal} signal
- * @returns {Promise<Version[]>}
+ * @returns {Promise<KeyHistory>}
  */
 export async function readHistory(key, most, signal) {
   const { item, revision } = await readKey(key, { withValue: true });
+  /** @param {Item} kept @returns {Version} */
+  const firstKnown = (kept) =>
+    ({ revision: kept.revision, item: kept, ...(kept.version === 1 && { before: null }) });
   /** @type {Version[]} */
   const versions = [];
   let complete = false;
-  await readEvents(`key=${toUrl(key)}&to=${revision}&prev=true`, signal, (type, json) => {
+  let more = false;
+  const query = `key=${toUrl(key)}&to=${revision}&prev=true`;
+  const oldest = await readEvents(query, signal, (type, json) => {
     complete = type === 'progress';
     if (type !== 'put' && type !== 'delete') return;
     const before = json.prev ? itemOf(json.prev) : null;
-    if (before && versions.length === 0) versions.push({ revision: before.revision, item: before });
+    if (before && versions.length === 0) versions.push(firstKnown(before));
     const after = type === 'put' ? itemOf(json) : null;
     versions.push({ revision: json.mod_revision, item: after, before });
-    if (versions.length > most) versions.shift();
+    more ||= versions.length > most;
+    if (more) versions.shift();
   });
   if (!complete) throw new Error('The history could not be read to its end. Try again.');
-  return versions.length === 0 && item ? [{ revision: item.revision, item }] : versions.reverse();
+  if (versions.length === 0 && item) versions.push(firstKnown(item));
+  return { versions: versions.reverse(), more, oldest };
 }
 
 /**
@@ -132,13 +188,13 @@ export async function readHistory(key, most, signal) {
  * @param {Bytes} key
  * @param {Item | null} expected null if the key must not exist
  * @param {Bytes | null} value null to delete the key
- * @param {number} lease that of `expected`, or 0
+ * @param {bigint} lease that of `expected`, or 0
  * @returns {Promise<{done: boolean, found: Item | null}>} `found` was there instead of `expected`
  */
-export async function compareAndSwap(key, expected, value, lease = expected?.lease ?? 0) {
+export async function compareAndSwap(key, expected, value, lease = expected?.lease ?? 0n) {
   const named = keyFields(key);
-  // JavaScript rounds the ids that etcd's clients may choose.
-  const leased = Number.isSafeInteger(lease) ? { lease } : { keep_lease: true };
+  // JSON.stringify() cannot write all ids that etcd's clients may choose.
+  const leased = lease <= Number.MAX_SAFE_INTEGER ? { lease: Number(lease) } : { keep_lease: true };
   const write = value === null
     ? { op: 'delete' }
     : { op: 'put', value: btoa(value), encoding: 'base64', ...leased };
@@ -147,7 +203,7 @@ export async function compareAndSwap(key, expected, value, lease = expected?.lea
     success: [{ ...named, ...write }],
     failure: [{ ...named, op: 'get' }],
   };
-  const { json } = await ask('txn', { body, timeoutMs: VALUE_TIMEOUT_MS }).catch((error) => {
+  const { json } = await ask('txn', { body, timeoutMs: VALUE_TIMEOUT_MS, parse }).catch((error) => {
     throw new Error(explainFailedWrite(error, lease));
   });
   if (json.succeeded) return { done: true, found: null };
@@ -155,7 +211,7 @@ export async function compareAndSwap(key, expected, value, lease = expected?.lea
   return { done: (found?.value ?? null) === value, found };
 }
 
-/** @param {ApiError} error @param {number} lease */
+/** @param {ApiError} error @param {bigint} lease */
 function explainFailedWrite(error, lease) {
   if (error.outcome === 'unknown') {
     return `Outcome unknown: ${error.message}. The change may take effect, now or later. ` +

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assertAccessible, openConsole, press, shows } from './browser.js';
+import { assertAccessible, follow, openConsole, press, shows } from './browser.js';
 import { startCluster } from './servers.js';
 
 const PASSWORD = 'pass:wörd';
@@ -46,7 +46,14 @@ test('offers what the rights allow, and keeps typed text across a sign-in', asyn
   const page = await openConsole(t, server);
   await signIn(page, { User: 'shop', Password: PASSWORD });
   await shows(page, '#verdict', /lacks the monitor permission/);
+  await shows(page, '#key-list bdi', 'app/\nconfig/');
+  await shows(page, '#key-count', '2');
+  await page.getByLabel('Prefix').fill('sec');
   await shows(page, '#list-note', /^Enter a prefix that you may read: app\/ config\/$/);
+  await page.getByLabel('Flat list').check();
+  await follow(page, 'Top');
+  await shows(page, '#path [aria-current=true]', 'Top');
+  await shows(page, '#list-note', /^Enter a prefix that you may read/);
   assert.equal(await page.evaluate(() => sessionStorage.length), 0);
 
   await page.getByRole('link', { name: 'config/', exact: true }).click();
@@ -70,4 +77,30 @@ test('offers what the rights allow, and keeps typed text across a sign-in', asyn
   await press(page, 'Save');
   await shows(page, '#value', 'new');
   assert.equal((await server.get('app/stock'))?.version, 2);
+});
+
+test("shows a user's own leases and readable locks, and asks for no others", async (t) => {
+  const server = await startGuardedServer(t);
+  await server.ctl('role', 'set', 'jobs', '--read', 'lock/jobs/', '--write', 'lock/jobs/',
+    '--read', 'lock/part/0', '--read', 'app/');
+  const token = await server.ctl('user', 'add', 'worker', '--role', 'jobs');
+  const foreign = await server.grant('1h');
+  for (const key of ['app/stock', 'lock/jobs/a/', 'lock/part/', 'lock/secret/']) {
+    await server.put(key.replace(/\/$/, '/0123456789abcdef'), '', foreign);
+  }
+  const rootToken = server.token;
+  server.token = token;
+  const { lease } = JSON.parse(await server.request('POST', 'lock/jobs/b?ttl=1h'));
+  server.token = rootToken;
+
+  const page = await openConsole(t, server, '#keys?key=app/stock');
+  await signIn(page, { Token: token });
+  await shows(page, '#key-lease dd', `${foreign} (not yours)`);
+  await page.click('#key-lease a');
+  await shows(page, '#lease-state', /not among yours/);
+  await shows(page, '#lease-rows th', String(lease));
+  await shows(page, '#locks-note', /only some/);
+  await shows(page, '#lock-rows tr',
+    /^jobs\/a1not yours.*\njobs\/b259 min.*\npartThe holder is unk.*$/);
+  assert.doesNotMatch(await server.ctl('events'), /refused/);
 });

@@ -68,6 +68,9 @@ export function shows(page, selector, expected) {
 /** @param {Page} page @param {string} name */
 export const press = (page, name) => page.getByRole('button', { name, exact: true }).click();
 
+/** @param {Page} page @param {string} name */
+export const follow = (page, name) => page.getByRole('link', { name, exact: true }).click();
+
 /** Runs axe-core in both themes. @param {Page} page */
 export async function assertAccessible(page) {
   if (!(await page.evaluate('"axe" in window'))) await page.evaluate(axe.source);

@@ -11,7 +11,7 @@ async function select(page, key) {
   await page.evaluate((fragment) => new Promise((resolve) => {
     addEventListener('hashchange', () => resolve(null));
     location.hash = fragment;
-  }), `#keys?key=${encoded}`);
+  }), `#keys?flat=true&key=${encoded}`);
 }
 
 /** @param {Page} page @param {string} text */
@@ -165,7 +165,7 @@ test('keeps every byte of odd keys and values, and shows markup as text', async 
 
 test('never takes a lease from its key', async (t) => {
   const [server] = await startCluster(t, 1);
-  const { id } = JSON.parse(await server.request('POST', 'lease?ttl=1h'));
+  const id = await server.grant('1h');
   await server.put('shared', 'old', id);
   await server.ctl('put', 'own', 'old', '--ttl', '1h');
   const page = await openConsole(t, server, '#keys?key=shared');
@@ -191,10 +191,10 @@ test('pages, selects and edits with the keyboard alone', async (t) => {
   };
   await type('Tab Tab Tab Enter');
   await shows(page, '#key-count', '121');
-  await type('Tab Tab Tab Tab k /');
+  await type('Tab Tab Tab Tab Tab Tab k /');
   await shows(page, '#key-count', '120');
   assert.equal(await page.locator('#key-list a').count(), 100);
-  await type('Tab Tab Tab Enter');
+  await type('Tab Tab Tab Tab Tab Enter');
   await shows(page, '#page-number', 'page 2 of 2');
   await type('Shift+Tab Shift+Tab ArrowDown ArrowDown');
   await server.put('k/200a', 'appears above the focus');

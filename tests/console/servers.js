@@ -85,6 +85,19 @@ export class Server {
     await this.request('POST', 'txn', { success: [put] });
   }
 
+  /** Writes keys with empty values. @param {string[]} keys */
+  async putAll(keys, lease = 0) {
+    for (let at = 0; at < keys.length; at += 128) {
+      const success = keys.slice(at, at + 128).map((key) => ({ op: 'put', key, value: '', lease }));
+      await this.request('POST', 'txn', { success });
+    }
+  }
+
+  /** Returns the id of a new lease. @param {string} ttl @returns {Promise<number>} */
+  async grant(ttl) {
+    return JSON.parse(await this.request('POST', `lease?ttl=${ttl}`)).id;
+  }
+
   /**
    * @param {string | Buffer} key
    * @returns {Promise<{bytes: Buffer, value: string, version: number, lease: number} | undefined>}

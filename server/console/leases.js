@@ -1,0 +1,156 @@
+// Reads leases. The server lists them only all at once, and tells the time left only for one at a
+// time, so both are kept and read again as seldom as possible. Both need a quorum.
+import { ask, chunksOf, send, statusOf } from './api.js';
+import { permissions } from './permissions.js';
+import { duration } from './phrases.js';
+import { decoded } from './store.js';
+
+/** @import {Bytes} from './bytes.js' */
+/**
+ * @typedef {object} LeaseList
+ * @property {{id: bigint, ttlMs: number}[]} leases
+ * @property {boolean} more whether further leases were not read
+ * @property {number} askedAt
+ * @property {number} lastsMs how long the list is reused
+ */
+/**
+ * A lease is 'foreign' if it is not among the user's own.
+ * @typedef {{state: 'live', ttlMs: number, endsAt: number, keys: Bytes[], more: boolean}
+ *   | {state: 'ended' | 'foreign'}} LeaseStatus
+ */
+
+const MOST_LEASES = 200_000;
+const LIST_TIMEOUT_MS = 60_000;
+const LIST_LASTS_MS = 3000;
+const LIST_LASTS_MS_PER_LEASE = 0.5;
+const STATUS_LASTS_MS = { least: 1000, most: 15_000 };
+// A browser has six connections to a host, for all its windows.
+const PARALLEL_REQUESTS = 2;
+
+/** @returns {Promise<LeaseList>} */
+async function readList() {
+  const askedAt = performance.now();
+  const leases = [];
+  let rest = '';
+  for await (const chunk of chunksOf(await send('lease', AbortSignal.timeout(LIST_TIMEOUT_MS)))) {
+    const text = rest + chunk;
+    // JSON.parse() would round the ids.
+    for (const [, id, ttl] of text.matchAll(/\{"id":(\d+),"ttl_ms":(\d+)[^{}]*\}/g)) {
+      leases.push({ id: BigInt(id), ttlMs: Number(ttl) });
+    }
+    rest = text.slice(text.lastIndexOf('}') + 1);
+    if (leases.length > MOST_LEASES) break;
+  }
+  const more = leases.splice(MOST_LEASES).length > 0;
+  const lastsMs = LIST_LASTS_MS + leases.length * LIST_LASTS_MS_PER_LEASE;
+  return { leases, more, askedAt, lastsMs };
+}
+
+/** @type {{reader: string, answer: Promise<LeaseList>, expiresAt: number} | null} */
+let lastList = null;
+
+export function forgetLeaseList() {
+  lastList = null;
+}
+
+/** Returns all leases for root, and the own ones for other users. Throws an ApiError. */
+export async function listLeases() {
+  const { isRoot, user } = await permissions();
+  const reader = `${isRoot} ${user}`;
+  if (lastList?.reader !== reader || performance.now() > lastList.expiresAt) {
+    const asked = { reader, answer: readList(), expiresAt: Infinity };
+    asked.answer.then(({ lastsMs }) => lastsMs, () => 0).then((lastsMs) => {
+      asked.expiresAt = performance.now() + lastsMs;
+    });
+    lastList = asked;
+  }
+  return lastList.answer;
+}
+
+/** @param {bigint} id @returns {Promise<LeaseStatus>} */
+async function readStatus(id) {
+  const askedAt = performance.now();
+  try {
+    const { json } = await ask(`lease/${id}`);
+    const keys = json.keys.map((/** @type {any} */ key) =>
+      decoded(key.key ?? key, key.key_encoding));
+    const endsAt = askedAt + json.remaining_ms;
+    return { state: 'live', ttlMs: json.ttl_ms, endsAt, keys, more: json.more };
+  } catch (error) {
+    if (statusOf(error) === 404) return { state: 'ended' };
+    if (statusOf(error) === 403) return { state: 'foreign' };
+    throw error;
+  }
+}
+
+/** Keeps the statuses of the leases that are on the screen. */
+export class LeaseStatuses {
+  /** @type {Map<bigint, {seenAt: number, dueAt: number, status?: LeaseStatus}>} */
+  #entries = new Map();
+
+  /** Returns undefined until the status is read. @param {bigint} id */
+  get(id) {
+    return this.#entries.get(id)?.status;
+  }
+
+  /**
+   * Reads the statuses that are due, and forgets other leases. If a request fails, this forgets all
+   * statuses and throws an ApiError.
+   * @param {bigint[]} ids @param {AbortSignal} signal
+   */
+  async refresh(ids, signal) {
+    const now = performance.now();
+    this.#entries = new Map(
+      ids.map((id) => [id, this.#entries.get(id) ?? { seenAt: now, dueAt: 0 }]));
+    const due = [...this.#entries].filter(([, { dueAt }]) => dueAt <= now);
+    const work = async () => {
+      for (let next = due.shift(); next && !signal.aborted; next = due.shift()) {
+        await LeaseStatuses.#update(...next);
+      }
+    };
+    await Promise.all(Array.from({ length: PARALLEL_REQUESTS }, work)).catch((error) => {
+      due.length = 0;
+      this.forget();
+      throw error;
+    });
+  }
+
+  /** Call when the times cannot be kept current, so that none counts down wrongly. */
+  forget() {
+    this.#entries.clear();
+  }
+
+  /** @param {bigint} id @param {{seenAt: number, dueAt: number, status?: LeaseStatus}} entry */
+  static async #update(id, entry) {
+    // The server refuses to tell about another user's lease, and logs the refusal.
+    const own = (await permissions()).isRoot ? null : await listLeases();
+    if (own && !own.leases.some((lease) => lease.id === id)) {
+      if (own.askedAt < entry.seenAt) return; // the lease may be newer than the list
+      entry.status = { state: entry.status ? 'ended' : 'foreign' };
+      entry.dueAt = Infinity;
+      return;
+    }
+    const status = await readStatus(id);
+    const now = performance.now();
+    const { least, most } = STATUS_LASTS_MS;
+    // Clients renew a lease about three times in each TTL.
+    const lastsMs = status.state === 'live' ? (status.endsAt - now) / 4 : most;
+    entry.status = status;
+    entry.dueAt = status.state === 'foreign' ? Infinity
+      : now + Math.min(Math.max(lastsMs, least), most);
+  }
+}
+
+/** Returns the time that a lease has left, or why it has none. @param {LeaseStatus} [status] */
+export function timeLeft(status) {
+  if (status?.state === 'live') return duration(status.endsAt - performance.now());
+  return status ? { ended: 'ended', foreign: 'not yours' }[status.state] : '';
+}
+
+/** Returns a lease's id in etcd's API, in hexadecimal, like kv::etcd_id_of(). @param {bigint} id */
+export function etcdIdOf(id) {
+  const bit = 1n << 31n;
+  const rest = BigInt.asUintN(63, id);
+  const setsBit = (rest === 0n) === (id !== rest);
+  return BigInt.asIntN(64, rest / bit << 32n | (setsBit ? bit : 0n) | rest % bit).toString(16);
+}

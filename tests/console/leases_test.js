@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { assertAccessible, follow, openConsole, press, shows } from './browser.js';
+import { startCluster } from './servers.js';
+
+test("leads from a key to its lease, and shows a lock's holder and waiters", async (t) => {
+  const [server] = await startCluster(t, 1);
+  const { token, lease } = JSON.parse(await server.request('POST', 'lock/%3Cb%3E/job?ttl=1h'));
+  const waits = server.request('POST', 'lock/%3Cb%3E/job?ttl=1h&wait=1m');
+  const [key] = JSON.parse(await server.request('GET', `lease/${lease}`)).keys;
+  await server.put('lock/plain/0123456789abcdef', 'has no lease');
+  const page = await openConsole(t, server, `#keys?key=${key}`);
+  await shows(page, '#key-lease dd', /^1 \(59 min( \d+ s)? left\)$/);
+  await page.click('#key-lease a');
+  await shows(page, '#lease-facts dd', /^59 min.*\n1 h\n80000001$/);
+  await shows(page, '#lease-keys a', key);
+  await shows(page, '#lock-rows tr > *', new RegExp(`^<b>/job\n1\n59 min.*\n${token}\n1: 2$`));
+  await shows(page, '#lease-rows th', '1\n2');
+  await assertAccessible(page);
+
+  await server.request('DELETE', `lease/${lease}`);
+  await waits;
+  await shows(page, '#lock-rows tr > *', /^<b>\/job\n2\n.*\nnone$/s);
+  await page.getByLabel('Id of a lease').fill('77');
+  await press(page, 'Show');
+  await shows(page, '#lease-state', 'This lease has ended, or never existed.');
+});
+
+test("shows the locks of etcd's clients, whose leases have large ids", async (t) => {
+  const [server] = await startCluster(t, 1);
+  // The later id comes first in the queue.
+  for (const id of [0x7000000000000003n, 0x7000000000000001n]) {
+    await server.request('POST', 'v3/lease/grant', { ID: String(id), TTL: 3600 });
+    const key = btoa(`/jobs/leader/${id.toString(16)}`);
+    await server.request('POST', 'v3/kv/put', { key, value: btoa('host'), lease: String(id) });
+  }
+  const [holder, waiter] = ['13258597302978740227', '13258597302978740225'];
+  const page = await openConsole(t, server, '#leases');
+  await shows(page, '#lease-rows th', `${waiter}\n${holder}`);
+  const lock = new RegExp(`^/jobs/leader\n${holder}\n59 min.*\n2\n1: ${waiter}$`);
+  await shows(page, '#lock-rows tr > *', lock);
+  // This prefix selects only the waiter's key.
+  await page.fill('#locks-prefix', '/jobs/leader/7000000000000001');
+  await press(page, 'Search');
+  await page.reload();
+  await shows(page, '#lock-rows tr > *', lock);
+  await follow(page, '2');
+  await shows(page, '#key-lease dd', new RegExp(`^${holder} \\(59 min`));
+  await press(page, 'Edit');
+  await page.fill('#editor-value', 'other');
+  await press(page, 'Save');
+  await shows(page, '#value', 'other');
+  await shows(page, '#key-lease a', holder);
+});
+
+test('pages 100,000 leases and many locks, and asks only about those it shows', async (t) => {
+  const [server] = await startCluster(t, 1);
+  const lease = await server.grant('1h');
+  const digits = (/** @type {number} */ number) => String(number).padStart(16, '0');
+  // The queue of the first lock is longer than a page of keys, and its holder's key is the last.
+  await server.put(`lock/100/${digits(999)}`, '', lease);
+  await server.putAll(Array.from({ length: 600 }, (_, at) => `lock/100/${digits(at)}`), lease);
+  await server.putAll(Array.from({ length: 24 }, (_, at) => `lock/${101 + at}/${digits(0)}`),
+    lease);
+  const page = await openConsole(t, server);
+  const leases = Array.from({ length: 100_000 }, (_, at) => ({ id: at + 1, ttl_ms: 3_600_000 }));
+  let lists = 0;
+  await page.route('**/lease', (route) => route.fulfill({ json: { leases } }).then(() => ++lists));
+  const asked = new Set();
+  page.on('request', (request) => /\/lease\/\d+$/.test(request.url()) && asked.add(request.url()));
+  await follow(page, 'Leases');
+  await shows(page, '#lease-count', '100,000');
+  await shows(page, '#lease-rows tr:first-child .wraps', /and 624 more$/);
+  await shows(page, '#lock-rows tr:first-child td', /\n2\n600: 1, .*…$/);
+  await press(page, 'Next locks');
+  await shows(page, '#lock-rows th', '120\n121\n122\n123\n124');
+  await press(page, 'Next leases');
+  await shows(page, '#lease-rows tr:last-child > *', /^40\n1 h\nended/);
+  await follow(page, '40');
+  await shows(page, '#lease-state', /has ended/);
+  await shows(page, '#leases-page', /^page 2 of 5,000, listed \d+ s ago$/);
+  assert.deepEqual([lists, asked.size], [1, 40]);
+});
