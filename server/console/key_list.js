@@ -50,10 +50,12 @@ export function startKeyList() {
   polling = new AbortController();
   const { signal } = polling;
   repeat(2000, signal, async () => {
+    let isNew = false;
     try {
       if (!(await mayList(signal))) return;
       const read = await listKeys(prefix, starts.at(-1)?.cursor ?? '', { folders: !flat });
       if (signal.aborted) return;
+      isNew = page === null;
       page = read;
       setText(note, page.stale ? STALE_NOTE : '');
     } catch (error) {
@@ -61,7 +63,15 @@ export function startKeyList() {
       noteFailure(error);
     }
     show();
+    if (isNew) revealSelected();
   });
+}
+
+/** Scrolls the list, but not the page, to the selected key. */
+function revealSelected() {
+  const scroller = byId('key-scroller');
+  const link = list.querySelector('a[aria-current=true]');
+  if (link instanceof HTMLElement) scroller.scrollTop = link.offsetTop - scroller.clientHeight / 2;
 }
 
 /**

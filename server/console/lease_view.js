@@ -29,7 +29,7 @@ function keySummary(status, readsAll) {
   if (status?.state !== 'live') return [];
   const { keys: [first, ...others], more } = status;
   if (first === undefined) return [readsAll ? 'none' : 'none that you may read'];
-  if (more) return [keyLink(first), ' and 1,000 or more others'];
+  if (more) return [keyLink(first), ' and at least 1,000 more'];
   return [keyLink(first), others.length > 0 ? ` and ${grouped(others.length)} more` : ''];
 }
 
@@ -190,7 +190,7 @@ class LeaseView {
         : 'This lease is not among yours. Only its owner and root can look at it.';
     }
     const readable = this.#readsAll ? '' : ' that you may read';
-    if (status.more) return `Its keys${readable}, up to the first 1,000; it has more:`;
+    if (status.more) return `It has over 1,000 keys. These are the first ones${readable}:`;
     return status.keys.length > 0 ? `Its keys${readable}:` : `It has no keys${readable}.`;
   }
 }

@@ -13,12 +13,23 @@ import { STALE_NOTE } from './store.js';
 /** @import {Bytes} from './bytes.js' */
 /** @import {LeaseStatuses} from './leases.js' */
 /** @import {Lock, LockPage} from './locks.js' */
+/** @import {Item} from './store.js' */
 
 const MOST_WAITERS = 8;
 const MOST_FOUND_BY_LEASES = 20;
 const PAUSE_MS = 2000;
 const PAUSE_MS_PER_KEY = 1;
 const input = byId('locks-prefix', HTMLInputElement);
+
+/** @param {Item[]} waiters */
+function namesOf(waiters) {
+  if (waiters.length === 0) return ['none'];
+  const noun = waiters.length === 1 ? 'lease ' : 'leases ';
+  const named = waiters.slice(0, MOST_WAITERS)
+    .flatMap(({ lease }, at) => [at === 0 ? noun : ', ', leaseLink(lease)]);
+  const others = waiters.length - MOST_WAITERS;
+  return others > 0 ? [...named, ` and ${grouped(others)} more`] : named;
+}
 
 /** @param {Lock} lock @param {LeaseStatuses} statuses */
 function row(lock, statuses) {
@@ -31,16 +42,12 @@ function row(lock, statuses) {
         'The holder is unknown: the queue is too long, or you may read only a part of it.'));
   }
   const [holder, ...waiters] = lock.queue;
-  const line = waiters.slice(0, MOST_WAITERS)
-    .flatMap(({ lease }, at) => [at ? ', ' : ': ', leaseLink(lease)]);
-  if (waiters.length > MOST_WAITERS) line.push(', …');
   return element('tr', { 'data-id': lock.folder }, name,
-    element('td', { 'data-label': 'holder' }, leaseLink(holder.lease)),
+    element('td', { 'data-label': 'holder' }, 'lease ', leaseLink(holder.lease)),
     element('td', { 'data-label': 'time left' }, timeLeft(statuses.get(holder.lease))),
     element('td', { 'data-label': 'token' },
       element('a', { href: linkToKey(holder.key) }, String(holder.created))),
-    element('td', { 'data-label': 'waiting', class: 'wraps' },
-      waiters.length > 0 ? element('b', {}, grouped(waiters.length)) : 'none', ...line));
+    element('td', { 'data-label': 'waiting', class: 'wraps' }, ...namesOf(waiters)));
 }
 
 export class LockTable {

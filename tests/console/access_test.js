@@ -101,6 +101,6 @@ test("shows a user's own leases and readable locks, and asks for no others", asy
   await shows(page, '#lease-rows th', String(lease));
   await shows(page, '#locks-note', /only some/);
   await shows(page, '#lock-rows tr',
-    /^jobs\/a1not yours.*\njobs\/b259 min.*\npartThe holder is unk.*$/);
+    /^jobs\/alease 1not yours.*\njobs\/blease 259 min.*\npartThe holder is unk.*$/);
   assert.doesNotMatch(await server.ctl('events'), /refused/);
 });

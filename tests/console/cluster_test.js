@@ -52,6 +52,9 @@ test('follows a leader change and failures with the verdicts of anchorctl', asyn
   await shows(page, '#value', 'hello');
   await shows(page, '#value-note', /^Stale read/);
   await shows(page, '#list-note', /^Stale read/);
+  await page.getByRole('link', { name: 'Leases' }).click();
+  await shows(page, '#locks-note', /^Stale read/);
+  await shows(page, '#leases-note', /^Cannot list the leases/);
 });
 
 test('marks its data as old while its server is down, and resumes', async (t) => {

@@ -14,13 +14,14 @@ test("leads from a key to its lease, and shows a lock's holder and waiters", asy
   await page.click('#key-lease a');
   await shows(page, '#lease-facts dd', /^59 min.*\n1 h\n80000001$/);
   await shows(page, '#lease-keys a', key);
-  await shows(page, '#lock-rows tr > *', new RegExp(`^<b>/job\n1\n59 min.*\n${token}\n1: 2$`));
+  await shows(page, '#lock-rows tr > *',
+    new RegExp(`^<b>/job\nlease 1\n59 min.*\n${token}\nlease 2$`));
   await shows(page, '#lease-rows th', '1\n2');
   await assertAccessible(page);
 
   await server.request('DELETE', `lease/${lease}`);
   await waits;
-  await shows(page, '#lock-rows tr > *', /^<b>\/job\n2\n.*\nnone$/s);
+  await shows(page, '#lock-rows tr > *', /^<b>\/job\nlease 2\n.*\nnone$/s);
   await page.getByLabel('Id of a lease').fill('77');
   await press(page, 'Show');
   await shows(page, '#lease-state', 'This lease has ended, or never existed.');
@@ -37,7 +38,7 @@ test("shows the locks of etcd's clients, whose leases have large ids", async (t)
   const [holder, waiter] = ['13258597302978740227', '13258597302978740225'];
   const page = await openConsole(t, server, '#leases');
   await shows(page, '#lease-rows th', `${waiter}\n${holder}`);
-  const lock = new RegExp(`^/jobs/leader\n${holder}\n59 min.*\n2\n1: ${waiter}$`);
+  const lock = new RegExp(`^/jobs/leader\nlease ${holder}\n59 min.*\n2\nlease ${waiter}$`);
   await shows(page, '#lock-rows tr > *', lock);
   // This prefix selects only the waiter's key.
   await page.fill('#locks-prefix', '/jobs/leader/7000000000000001');
@@ -71,7 +72,7 @@ test('pages 100,000 leases and many locks, and asks only about those it shows', 
   await follow(page, 'Leases');
   await shows(page, '#lease-count', '100,000');
   await shows(page, '#lease-rows tr:first-child .wraps', /and 624 more$/);
-  await shows(page, '#lock-rows tr:first-child td', /\n2\n600: 1, .*…$/);
+  await shows(page, '#lock-rows tr:first-child td', /\n2\nleases 1, .* and 592 more$/);
   await press(page, 'Next locks');
   await shows(page, '#lock-rows th', '120\n121\n122\n123\n124');
   await press(page, 'Next leases');
