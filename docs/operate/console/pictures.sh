@@ -12,5 +12,6 @@ programs=${1:?usage: pictures.sh BUILD-DIRECTORY}
 pictures=$(dirname "$0")
 npm ci --prefix "$pictures/../../../tests/console" --ignore-scripts --no-audit --no-fund
 node "$pictures/scenes.mjs" "$programs"
+node "$pictures/key_scenes.mjs" "$programs"
 node "$pictures/incident_scenes.mjs" "$programs"
 pngquant --force --strip --nofs --ext .png 96 "$pictures"/*.png

@@ -1,11 +1,10 @@
 // Runs a cluster under load, causes the states that docs/operate/console.md shows, and photographs
-// the console in each. pictures.sh runs this script.
+// the cluster's page in each. pictures.sh runs this script.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { browser, shows } from '../../../tests/console/browser.js';
+import { browser } from '../../../tests/console/browser.js';
 import { eventually, openCluster, program } from '../../../tests/console/servers.js';
 
 const CONSOLE = { width: 1280, height: 900 };
@@ -25,29 +24,11 @@ function photograph(name, says) {
   });
 }
 
-async function photographKeys() {
-  for (const line of readFileSync(here('../top/keys.txt'), 'utf8').trim().split('\n')) {
-    const [key, value] = line.split(/ (.*)/);
-    await n1.put(key, value);
-  }
-  const flags = { checkout: { new_flow: true, percent: 25 }, regions: ['eu-west', 'us-east'] };
-  await n1.put('config/flags', JSON.stringify(flags, null, 2));
-  const keys = await browser.newPage(
-    { viewport: { ...CONSOLE, height: 720 }, colorScheme: 'dark' });
-  await keys.goto(`${page.url()}#keys?prefix=config/&key=config/flags`);
-  await shows(keys, '#edit', 'Edit');
-  await shows(keys, '#key-count', /[1-9]/);
-  await shows(keys, '#health', 'HEALTHY');
-  await keys.screenshot({ path: here('keys.png') });
-  await keys.close();
-}
-
 async function playScenes() {
   await sleep(120_000); // fills the charts with steady load
   await page.goto(`http://${n1.address}/console`);
   await sleep(15_000); // loading the page takes processor time from the servers
   await photograph('healthy', /HEALTHY/);
-  await photographKeys();
 
   await tell('delay-syncs', 3, 180);
   await sleep(15_000);
