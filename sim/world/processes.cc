@@ -68,6 +68,9 @@ void Processes::boot(Node& node, const std::optional<repair::Mends>& mends) {
   for (const start::Step step : plan.steps) {
     if (step == start::Step::kNoteForce) node.disk->set_forced(true);
     if (step == start::Step::kForgetForce) node.disk->set_forced(false);
+    // As io::DamagedDirectory::allow_writes() does.
+    if (step == start::Step::kBeginRepair)
+      ANCHOR_ASSERT(node.disk->snapshots().files().sync_directory().has_value());
   }
   if (std::holds_alternative<start::Force>(plan.next))
     return forced_starts_.begin(node, *std::move(salvaged), options);
