@@ -8,6 +8,7 @@
 
 #include "core/base/fair_queue.h"
 #include "core/base/time.h"
+#include "io/serving/handshake_queue.h"
 
 namespace anchor::io {
 
@@ -39,10 +40,8 @@ class ConnectionTurns {
   void wait(const Sender& connection, Duration expected) {
     waiting_.push(connection, cost_of(expected), {connection, expected});
   }
-  void wait_for_handshake(const Sender& connection) {
-    // With equal costs, a handshake's later messages are not overtaken by all new handshakes.
-    constexpr Duration kUsual = 1ms;
-    handshakes_.push(connection, cost_of(kUsual), {connection, kUsual});
+  void wait_for_handshake(const Sender& connection, bool has_begun, Instant now) {
+    handshakes_.push(connection, has_begun, now);
   }
   bool empty() const { return waiting_.empty() && handshakes_.empty(); }
 
@@ -63,7 +62,8 @@ class ConnectionTurns {
     until_ = slice_begun_ + time_ / kSlices;
     if (waiting_.empty() || handshakes_.empty()) owed_to_handshakes_ = {};
     serves_handshake_ = waiting_.empty() || owed_to_handshakes_ > Duration();
-    served_ = served_queue().pop();
+    served_ = serves_handshake_ ? Waiting{handshakes_.pop(slice_begun_), HandshakeQueue::kUsualCost}
+                                : waiting_.pop();
     return served_.sender.connection;
   }
   // Returns the cost of the slice.
@@ -75,8 +75,10 @@ class ConnectionTurns {
     round_bytes_ += bytes;
     owed_to_handshakes_ += serves_handshake_ ? -took : took;
     // Or a client could make each costly request on a new connection.
-    if (took > served_.expected)
-      served_queue().charge(served_.sender.client, cost_of(took - served_.expected));
+    if (const Duration extra = took - served_.expected; extra > Duration()) {
+      serves_handshake_ ? handshakes_.charge(served_.sender.client, extra)
+                        : waiting_.charge(served_.sender.client, cost_of(extra));
+    }
     return took;
   }
 
@@ -93,8 +95,6 @@ class ConnectionTurns {
     return static_cast<std::uint64_t>(std::chrono::nanoseconds(time).count());
   }
 
-  FairQueue<Waiting>& served_queue() { return serves_handshake_ ? handshakes_ : waiting_; }
-
   const Duration time_;
   const std::size_t bytes_;
   std::optional<Instant> until_;
@@ -104,7 +104,7 @@ class ConnectionTurns {
   bool is_contested_ = false;
   Instant shared_until_{};
   FairQueue<Waiting> waiting_;
-  FairQueue<Waiting> handshakes_;
+  HandshakeQueue handshakes_;
   // How much less time the handshakes have had than the others, since both began to wait.
   Duration owed_to_handshakes_{};
   Waiting served_;

@@ -57,6 +57,7 @@ struct HttpServer::Connection : ProtocolStack {
   HttpTraffic traffic;
   std::uint64_t read_in_turn = 0;  // the last turn of the loop in which libuv has read
   Duration last_slice{};
+  bool has_read = false;
   bool awaits_turn = false;
   bool request_waits = false;
   bool input_waits = false;
@@ -374,7 +375,7 @@ void HttpServer::await_turn(Connection& connection) {
   if (connection.closing || std::exchange(connection.awaits_turn, true)) return;
   const Sender sender{connection.peer.client, connection.id};
   if (connection.may_be_in_handshake() && connection.peer.entrance.port != HttpPort::kMetrics) {
-    turns_.wait_for_handshake(sender);
+    turns_.wait_for_handshake(sender, connection.has_read, exact_now());
   } else {
     turns_.wait(sender, connection.last_slice);
   }
@@ -505,6 +506,10 @@ void HttpServer::received(Connection& connection, ssize_t size_or_error) {
   } else if (size_or_error > 0) {
     const std::string_view bytes(read_buffer_.data(), static_cast<std::size_t>(size_or_error));
     connection.traffic.received_bytes += bytes.size();
+    // A client that has closed its side after its first message can never complete the handshake.
+    if (!std::exchange(connection.has_read, true) && begins_tls(bytes.front()) &&
+        has_ended(connection.tcp))
+      return close_connection(connection);
     if (connection.surplus && take_place()) end_surplus(connection);
     // Input after the last answer is read only to be discarded.
     if (!connection.shut_down && !connection.receive(arrival_time(), bytes)) {

@@ -71,7 +71,7 @@ TEST(ConnectionTurns, NewConnectionsDoNotStarveOlderOneOfTheirClient) {
 TEST(ConnectionTurns, HandshakesOfAllAddressesGetHalfOfRound) {
   for (const std::uint64_t connected : {1, 500}) {
     ConnectionTurns turns(100ms, 1000);
-    for (std::uint64_t id = 1000; id < 4000; ++id) turns.wait_for_handshake({id, id});
+    for (std::uint64_t id = 1000; id < 4000; ++id) turns.wait_for_handshake({id, id}, false, {});
     for (std::uint64_t id = 0; id < connected; ++id) turns.wait({id, id}, 100us);
     Duration used{};
     Duration handshakes{};
@@ -88,12 +88,36 @@ TEST(ConnectionTurns, HandshakesOfAllAddressesGetHalfOfRound) {
 
 TEST(ConnectionTurns, HandshakesOfOneAddressDoNotDelayAnother) {
   ConnectionTurns turns(100ms, 1000);
-  for (std::uint64_t id = 1; id < 1000; ++id) turns.wait_for_handshake({1, id});
-  turns.wait_for_handshake({2, 0});
+  for (std::uint64_t id = 1; id < 1000; ++id) turns.wait_for_handshake({1, id}, false, {});
+  turns.wait_for_handshake({2, 0}, false, {});
   turns.begin_round({}, {});
   EXPECT_EQ(turns.begin_slice(), 1U);
   turns.end_slice(Instant(1ms), 1ms, 0);
   EXPECT_EQ(turns.begin_slice(), 0U);
+}
+
+TEST(HandshakeQueue, ServesBegunThenNewThenLateHandshakes) {
+  HandshakeQueue queue;
+  queue.push({1, 1}, false, Instant(1s));
+  queue.push({2, 2}, false, Instant(3s));
+  queue.push({3, 3}, true, Instant(3s));
+  for (const std::uint64_t expected : {3, 2, 1})
+    EXPECT_EQ(queue.pop(Instant(3s)).connection, expected);
+  EXPECT_TRUE(queue.empty());
+}
+
+TEST(HandshakeQueue, OneAddressHoldsUpNoKindOfHandshakeOfAnother) {
+  for (const bool floods_begun : {false, true}) {
+    HandshakeQueue queue;
+    queue.push({2, 0}, false, Instant(1s));
+    for (std::uint64_t id = 10; id < 1000; ++id) queue.push({1, id}, floods_begun, Instant(3s));
+    queue.push({1, 9}, false, Instant(3s));
+    queue.push({3, 1}, false, Instant(3s));
+    queue.push({4, 2}, true, Instant(3s));
+    int others = 0;
+    for (int step = 0; step < 20; ++step) others += queue.pop(Instant(3s)).client != 1 ? 1 : 0;
+    EXPECT_EQ(others, 3);
+  }
 }
 
 Duration cost_of_slice(Duration elapsed, Duration processor_time) {

@@ -1,3 +1,5 @@
+#include <poll.h>
+
 #include <algorithm>
 #include <list>
 
@@ -131,6 +133,15 @@ class HandshakeCrowd : public HttpServerTls {
     peer.engine.send(get(target));
     serve_until(peer, [&] { return peer.received.ends_with("<" + target + ">"); });
   }
+  // Returns what the server sends to a client of TCP that has left after its first message.
+  std::string answer_to_departed_client() {
+    EXPECT_TRUE(echo_->server.listen("127.0.0.1", 0));
+    TlsClient client(echo_->server.port(), trust_);
+    client.socket.stop_sending();
+    pollfd answered{.fd = client.socket.descriptor(), .events = POLLIN, .revents = 0};
+    while (::poll(&answered, 1, 1) == 0) uv_run(&loop_, UV_RUN_NOWAIT);
+    return client.socket.receive_some();
+  }
   std::ptrdiff_t answered_handshakes() {
     for (Peer& peer : peers_) peer.exchange();
     return std::ranges::count_if(peers_,
@@ -158,10 +169,16 @@ TEST_F(HandshakeCrowd, DoesNotHoldUpHandshakeOnMetricsPort) {
   EXPECT_LT(answered_handshakes(), kCrowd);
 }
 
-TEST_F(HandshakeCrowd, PrecedesLaterHandshakeOnClientPort) {
+TEST_F(HandshakeCrowd, DoesNotHoldUpHandshakeThatHasBegun) {
+  Peer& first = arrive();
   let_crowd_arrive();
-  shake_hands(arrive());
-  EXPECT_EQ(answered_handshakes(), kCrowd + 1);
+  shake_hands(first);
+  ask(first, "/beside");
+  EXPECT_LT(answered_handshakes(), kCrowd);
+}
+
+TEST_F(HandshakeCrowd, ClientThatHasLeftCostsNoHandshake) {
+  EXPECT_EQ(answer_to_departed_client(), "");
 }
 
 TEST_F(HttpServerTls, TellsPlainClientToUseTls) {
