@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand"
 	"net"
+	"runtime/debug"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -24,8 +25,9 @@ func fleetCrowd() crowd {
 	return crowd{name: "fleet", measure: measureFleet,
 		description: `
   3,000 clients with TLS, each from its own address, watch a key and renew a lease of 20 s every
-  third of that time. A client changes servers after an error or 3 s of silence. The three
-  servers are restarted in turn; then the leader is killed; then the leader is frozen for 25 s.
+  third of that time. A client changes servers after an error or 3 s of silence; half of the
+  clients try the servers in one order, and half in the other. The three servers are restarted
+  in turn; then the leader is killed; then the leader is frozen for 25 s.
   Before the kill and the freeze, every server has a third of the clients.
   The p99 is that of renewals, from when they are due. The goal is that no watch misses an
   event, and no lease is lost: none expires, and none goes without a confirmed renewal for 20 s.`,
@@ -47,6 +49,7 @@ type fleetClient struct {
 	renewals *tally
 
 	home    int           // the index of its first server
+	step    int           // from one server to the next in its list
 	at      atomic.Int32  // the index of its present server
 	returns chan struct{} // asks it to return home
 
@@ -83,7 +86,7 @@ func (f *fleetClient) run(ctx context.Context, connection *grpc.ClientConn) {
 			at = f.home
 		} else if ctx.Err() == nil {
 			time.Sleep(time.Duration(rand.Intn(200)) * time.Millisecond)
-			at = (at + 1) % len(servers)
+			at = (at + f.step) % len(servers)
 			f.changes++
 		}
 		connection = nil
@@ -91,7 +94,7 @@ func (f *fleetClient) run(ctx context.Context, connection *grpc.ClientConn) {
 	f.lost = f.lost || time.Since(f.confirmed) > fleetTTL
 }
 
-// A fault drives all clients of a server to the next one, where they stay. This brings them back,
+// A fault drives the clients of a server to the others, where they stay. This brings them back,
 // so that the next fault has clients to harm.
 func spreadFleet(clients []*fleetClient) {
 	for _, client := range clients {
@@ -199,13 +202,15 @@ func disturbFleet(c tlsCluster, clients []*fleetClient) (names []string, times [
 }
 
 func measureFleet(plain *cluster) figures {
+	// Real clients have their own machines. Here, their garbage collection takes the servers' cores.
+	defer debug.SetGCPercent(debug.SetGCPercent(800))
 	c, renewals := startWithTLS(plain), newTally("fleet")
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
 	defer cancel()
 	clients, ends := make([]*fleetClient, fleetSize), make([]func(), fleetSize)
 	forEach(fleetSize, 64, func(_, i int) {
 		clients[i] = &fleetClient{cluster: c, renewals: renewals, revision: 1,
-			home: i % len(c.servers), returns: make(chan struct{}, 1),
+			home: i % len(c.servers), step: 1 + i/len(c.servers)%2, returns: make(chan struct{}, 1),
 			address: net.IPv4(127, 1, byte(i/250), byte(1+i%250))}
 		connection := clients[i].register(ctx, c.servers[clients[i].home])
 		ends[i] = inBackground(func() { clients[i].run(ctx, connection) })
