@@ -60,6 +60,8 @@ struct Read {
   std::optional<kv::Revision> at_revision{};
   // The receiver of the answer examines up to this many keys of the range before the next step.
   std::uint64_t examined_keys = 0;
+  // It suffices that the caller may read a part of the range. See RangeRead::readable.
+  bool accepts_parts = false;
 };
 
 using RequestBody =
@@ -219,6 +221,8 @@ struct RangeRead {
   kv::Revision revision;
   raft::Index applied_index;
   std::optional<Duration> age{};
+  // With Read::accepts_parts: only the keys in these parts of the view may be shown.
+  std::vector<kv::KeyRange> readable{};
 };
 struct LeasesRead {
   kv::Leases leases;

@@ -258,13 +258,15 @@ paths:
         Lists the keys that have the prefix and are in the range from `start` (inclusive) to `end`
         (exclusive). At least one of the three is required. All keys are of one revision, in the
         order of their bytes. A page ends after `limit` keys, or after about 4 MiB. Then `more` is
-        true, and `next` is the `start` of the next page, or its `end` in reverse order. To get all
-        pages of the same revision, request the next pages with `revision`.
+        true, and the same request with the page's `cursor` returns the next page. To get all pages
+        of the same revision, request the next pages with `revision`.
       parameters:
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/KeysOnly'
         - $ref: '#/components/parameters/CountOnly'
         - $ref: '#/components/parameters/Reverse'
+        - $ref: '#/components/parameters/Folders'
+        - $ref: '#/components/parameters/Cursor'
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/ConsistencyHeader'
         - $ref: '#/components/parameters/MaxStaleness'
@@ -294,6 +296,8 @@ paths:
         - $ref: '#/components/parameters/KeysOnly'
         - $ref: '#/components/parameters/CountOnly'
         - $ref: '#/components/parameters/Reverse'
+        - $ref: '#/components/parameters/Folders'
+        - $ref: '#/components/parameters/Cursor'
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/ConsistencyHeader'
         - $ref: '#/components/parameters/MaxStaleness'
@@ -1944,6 +1948,19 @@ components:
       in: query
       description: Lists from the last key to the first.
       schema: {type: boolean, default: false}
+    Folders:
+      name: folders
+      in: query
+      description: >-
+        Lists one level: keys with a `/` after the prefix are replaced by their folder, which ends
+        with that `/`. `limit` counts keys and folders together. The user must be allowed to read
+        some of the range, and gets only that part.
+      schema: {type: boolean, default: false}
+    Cursor:
+      name: cursor
+      in: query
+      description: Continues after the page that had this `cursor`. An empty one begins the list.
+      schema: {type: string}
     Redirect:
       name: redirect
       in: query
@@ -3171,12 +3188,30 @@ components:
           items: {$ref: '#/components/schemas/ListedKeyValue'}
         count:
           description: >-
-            The number of keys in the range, including those that are not on this page. If `start`
-            is the `next` of an earlier page, only the keys from there on are counted.
+            The number of keys in the range, including those in folders and on later pages, but not
+            those of earlier pages.
           $ref: '#/components/schemas/Number'
         more: {type: boolean}
-        next: {type: string}
+        next:
+          description: The `start` of the next page, or its `end` in reverse order.
+          type: string
         next_encoding: {$ref: '#/components/schemas/Encoding'}
+        cursor:
+          description: The `cursor` of the next page. It has only letters, digits, `-` and `_`.
+          type: string
+        folders:
+          description: Present if the request has `folders=true`.
+          type: array
+          items: {$ref: '#/components/schemas/ListedFolder'}
+    ListedFolder:
+      type: object
+      required: [prefix, count]
+      properties:
+        prefix: {type: string}
+        key_encoding: {$ref: '#/components/schemas/Encoding'}
+        count:
+          description: The number of keys in the folder, at any depth.
+          $ref: '#/components/schemas/Number'
     SessionOpened:
       type: object
       required: [id, ttl_ms]

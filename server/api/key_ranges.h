@@ -12,13 +12,14 @@ namespace anchor::server {
 
 // Requests under /kv/ for many keys: which keys their parameters select, and how they are listed.
 
-// Collects the parameters of a range. The range has the keys that match all of prefix, start and
-// end, as far as these are given.
+// Collects the parameters of a range. The range has the keys that match all of prefix, start, end
+// and cursor, as far as these are given.
 class RangeParameters {
  public:
   // Returns whether this is one of these parameters. An invalid value is kept as the error.
   bool take(const QueryParameter& parameter);
-  std::optional<ApiError> error() const { return error_; }
+  // Call after the last parameter.
+  std::optional<ApiError> error() const;
   bool any() const { return prefix_ || start_ || end_; }
   // Returns whether the range has a prefix, or both ends.
   bool bounded() const { return prefix_ || (start_ && end_); }
@@ -26,8 +27,8 @@ class RangeParameters {
   const std::string& page_parameter() const { return page_parameter_; }
 
   // Require: no error.
-  kv::KeyRange range() const { return kv::KeyRange::of_bounds(prefix_, start_, end_); }
-  const PageOptions& page() const { return page_; }
+  kv::KeyRange range() const;
+  PageOptions page() const;
 
  private:
   bool take_page_option(const QueryParameter& parameter);
@@ -35,6 +36,8 @@ class RangeParameters {
   std::optional<std::string> prefix_;
   std::optional<std::string> start_;
   std::optional<std::string> end_;
+  std::optional<std::string> cursor_;  // decoded
+  bool folders_ = false;
   PageOptions page_;
   std::string page_parameter_;
   std::optional<ApiError> error_;

@@ -293,7 +293,8 @@ class KvParser {
                 .consistency = consistency_.value_or(Consistency::kLinearizable),
                 .max_staleness = max_staleness_,
                 .min_revision = min_revision_,
-                .at_revision = at_revision_};
+                .at_revision = at_revision_,
+                .accepts_parts = answer_.page.folders_after.has_value()};
       if (key_.empty()) {
         read.of = range_.range();
       } else {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -20,6 +21,8 @@ struct PageOptions {
   bool keys_only = false;
   bool count_only = false;
   bool reverse = false;
+  // If set, the page has one level of folders below a prefix of this size.
+  std::optional<std::size_t> folders_after{};
 };
 
 // What the answer to a request under /auth shows.

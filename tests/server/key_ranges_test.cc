@@ -1,7 +1,11 @@
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <random>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -28,14 +32,18 @@ kv::Store store_of(const std::vector<std::string>& keys, const std::string& valu
   return store;
 }
 
-std::string listed(const kv::Store& store, std::string_view parameters) {
+// `granted` ascends, and has the keys that the user may read in a list of folders.
+std::string listed(const kv::Store& store, std::string_view parameters,
+                   const std::vector<kv::KeyRange>& granted = {{}}) {
   ReplicaRequest request = parse_kv(HttpMethod::kGet, "/kv/?" + std::string(parameters));
   const auto& read = std::get<Read>(request.body);
   const kv::Revision at = read.at_revision.value_or(store.revision());
-  HttpResponse response = render(RangeRead{.view = *store.view(std::get<kv::KeyRange>(read.of), at),
-                                           .revision = store.revision(),
-                                           .applied_index = raft::Index(9)},
-                                 request.answer, std::nullopt);
+  const auto& range = std::get<kv::KeyRange>(read.of);
+  RangeRead found{*store.view(range, at), store.revision(), raft::Index(9)};
+  for (const kv::KeyRange& keys : granted) {
+    if (read.accepts_parts && keys.overlaps(range)) found.readable.push_back(keys.within(range));
+  }
+  HttpResponse response = render(found, request.answer, std::nullopt);
   std::string body;
   while (const auto part = std::get<io::HttpParts>(response.body)()) {
     EXPECT_LE(part->size(), 3U << 20);
@@ -75,6 +83,13 @@ TEST(RangeRoutes, InvalidRangeParametersAreRefused) {
        "400 bad_parameter: limit must be a number from 1 to 18446744073709551615\n"},
       {HttpMethod::kGet, "/kv/?prefix=a&keys=yes",
        "400 bad_parameter: keys must be true or false\n"},
+      {HttpMethod::kGet, "/kv/?prefix=a&cursor=a/b",
+       "400 bad_parameter: cursor must be the field cursor of a page\n"},
+      {HttpMethod::kGet, "/kv/?prefix=a&cursor=YWE&reverse=true",
+       "400 bad_parameter: cursor is of a list in the other order; give all pages the same "
+       "reverse\n"},
+      {HttpMethod::kDelete, "/kv/?prefix=a&folders=true",
+       "400 bad_parameter: folders is for lists: a delete applies to all keys of its range\n"},
       {HttpMethod::kPut, "/kv/a?limit=1",
        "400 bad_parameter: the parameter 'limit=1' is unknown to PUT\n"},
       {HttpMethod::kDelete, "/kv/?start=a",
@@ -119,6 +134,80 @@ TEST(RangeRoutes, NextReversePageEndsAtReturnedKey) {
   EXPECT_EQ(first.at("next"), "d");
   EXPECT_EQ(keys_in(json::parse(listed(store, "prefix=&limit=2&reverse=true&end=d"))),
             (Keys{"c", "b"}));
+}
+
+TEST(RangeRoutes, CursorNeedsNoEscaping) {
+  const Keys keys{"a b", "a+b", "a?&%>>>???", "\xc3\xa4", std::string(4096, '\xff')};
+  const kv::Store store = store_of(keys);
+  std::string cursor;
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    const json page = json::parse(listed(store, "prefix=&limit=1&cursor=" + cursor));
+    EXPECT_EQ(page.at("kvs").at(0).at("create_revision"), i + 2);
+    cursor = page.value("cursor", "");
+    EXPECT_EQ(cursor.empty(), i + 1 == keys.size());
+    EXPECT_TRUE(std::ranges::all_of(
+        cursor, [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_'; }));
+  }
+}
+
+// The keys (count 0) and folders of one level.
+using Level = std::map<std::string, std::uint64_t>;
+
+Level level_in_pages(const kv::Store& store, const std::string& parameters,
+                     const std::vector<kv::KeyRange>& granted) {
+  Level level;
+  for (std::optional<std::string> cursor = ""; cursor;) {
+    const json page = json::parse(listed(store, parameters + "&cursor=" + *cursor, granted));
+    for (const std::string& key : keys_in(page)) EXPECT_TRUE(level.emplace(key, 0).second);
+    for (const json& folder : page.at("folders"))
+      EXPECT_TRUE(level.emplace(folder.at("prefix"), folder.at("count")).second);
+    cursor = page.at("more") ? std::optional<std::string>(page.at("cursor")) : std::nullopt;
+  }
+  return level;
+}
+
+TEST(RangeRoutes, FoldersAgreeWithKeysThatUserMayRead) {
+  std::seed_seq seed{1};
+  std::mt19937 random(seed);
+  const auto word = [&](std::size_t most) {
+    std::string text(1 + random() % most, ' ');
+    for (char& c : text) c = std::string_view("./0a")[random() % 4];
+    return text;
+  };
+  for (int round = 0; round < 300; ++round) {
+    std::set<std::string> keys;
+    for (int i = 0; i < 60; ++i) keys.insert(word(5));
+    kv::Store store = store_of({keys.begin(), keys.end()});
+    const std::string prefix = word(3).substr(1);
+    const std::string parameters =
+        "folders=true&prefix=" + prefix + "&revision=" + std::to_string(store.revision().value()) +
+        "&limit=" + std::to_string(1 + random() % 5) + (round % 2 == 0 ? "" : "&reverse=true");
+    for (int i = 0; i < round % 3 * 10; ++i) {
+      store.apply(kv::Delete{word(3), kv::Always{}});
+      store.apply(kv::Put{word(4), Bytes(), kv::Always{}});
+    }
+    const std::set<std::string> ends{"", word(4), word(4), word(4), word(4), word(4), "b"};
+    std::vector<kv::KeyRange> granted;
+    for (auto end = ends.begin(); std::distance(end, ends.end()) > 1; std::advance(end, 2))
+      granted.push_back({*end, *std::next(end)});
+
+    Level expected;
+    for (const std::string& key : keys) {
+      const auto has_key = [&](const kv::KeyRange& range) { return range.contains(key); };
+      if (!key.starts_with(prefix) || std::ranges::none_of(granted, has_key)) continue;
+      const std::size_t slash = key.find('/', prefix.size());
+      slash == std::string::npos ? expected[key] = 0 : ++expected[key.substr(0, slash + 1)];
+    }
+    ASSERT_EQ(level_in_pages(store, parameters, granted), expected) << round;
+  }
+}
+
+TEST(RangeRoutes, PageOfFoldersIsLimitedInBytes) {
+  Keys keys;
+  for (int i = 0; i < 100; ++i) keys.push_back(std::to_string(i) + std::string(4000, 'x') + "/a");
+  const kv::Store store = store_of(keys);
+  EXPECT_LT(listed(store, "prefix=&folders=true").size(), 200'000U);
+  EXPECT_EQ(level_in_pages(store, "prefix=&folders=true", {{}}).size(), 100U);
 }
 
 TEST(RangeRoutes, KeysAndCountAreReturnedWithoutValues) {

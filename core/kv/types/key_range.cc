@@ -1,5 +1,6 @@
 #include "core/kv/types/key_range.h"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 
@@ -33,6 +34,11 @@ KeyRange KeyRange::of_bounds(const std::optional<std::string>& prefix,
 bool KeyRange::overlaps(const KeyRange& other) const {
   if (empty() || other.empty()) return false;
   return (!end || other.start < *end) && (!other.end || start < *other.end);
+}
+
+KeyRange KeyRange::within(const KeyRange& other) const {
+  const bool ends_first = end && (!other.end || *end < *other.end);
+  return {std::max(start, other.start), ends_first ? end : other.end};
 }
 
 std::string key_in_queue(const std::string& name, std::int64_t etcd_lease) {

@@ -49,6 +49,8 @@ struct KeyRange {
   // Returns whether the range consists of all keys that begin with `start`.
   bool is_prefix() const { return *this == of_prefix(start); }
   bool overlaps(const KeyRange& other) const;
+  // Returns the keys that are in both ranges.
+  KeyRange within(const KeyRange& other) const;
 
   friend bool operator==(const KeyRange&, const KeyRange&) = default;
 };

@@ -135,6 +135,28 @@ std::optional<Denied> Access::check(const Caller& caller, Right right, const Key
   return Denied{right, user->name, keys};
 }
 
+std::vector<KeyRange> Access::readable_parts(const Caller& caller, const KeyRange& keys) const {
+  if (!check(caller, Right::kRead, keys)) return {keys};
+  const User* user = user_of(caller);
+  if (user == nullptr) return {};
+  std::vector<KeyRange> granted;
+  for (const std::string& name : user->roles) {
+    for (const KeyRange& range : roles().at(name)->read) {
+      if (range.overlaps(keys)) granted.push_back(range.within(keys));
+    }
+  }
+  std::ranges::sort(granted, {}, &KeyRange::start);
+  std::vector<KeyRange> parts;
+  for (KeyRange& range : granted) {
+    if (parts.empty() || (parts.back().end && *parts.back().end < range.start)) {
+      parts.push_back(std::move(range));
+    } else if (parts.back().end && (!range.end || *parts.back().end < *range.end)) {
+      parts.back().end = std::move(range.end);
+    }
+  }
+  return parts;
+}
+
 std::optional<Denied> Access::check_use(const Caller& caller, UserId owner) const {
   return owner == UserId() || owner == kUnknownHolder ? check(caller, Right::kUser)
                                                       : check_end(caller, owner);

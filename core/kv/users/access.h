@@ -294,6 +294,8 @@ class Access {
   std::optional<Denied> check(const Caller& caller, Right right) const;
   std::optional<Denied> check(const Caller& caller, Right right, std::string_view key) const;
   std::optional<Denied> check(const Caller& caller, Right right, const KeyRange& keys) const;
+  // Returns the parts of `keys` that the caller may read. They ascend, and do not touch each other.
+  std::vector<KeyRange> readable_parts(const Caller& caller, const KeyRange& keys) const;
   // Checks whether the caller may use a session or lease. Any user may use one without an owner.
   std::optional<Denied> check_use(const Caller& caller, UserId owner) const;
   // Checks whether the caller may end it. Only kRoot ends one without an owner.

@@ -4,6 +4,8 @@
 #include <utility>
 #include <variant>
 
+#include "core/kv/keys/folders.h"
+
 namespace anchor {
 namespace {
 
@@ -26,6 +28,8 @@ bool may_lack_keys(const Read& read, std::optional<Duration> age) {
 
 bool finds_nothing(const Outcome& outcome) {
   const auto* range = std::get_if<RangeRead>(&outcome);
+  if (range != nullptr && !range->readable.empty())
+    return kv::count_keys(range->view, range->readable) == 0;
   if (range != nullptr) return range->view.count() == 0;
   const auto* done = std::get_if<ReadDone>(&outcome);
   return done != nullptr && !done->item;
@@ -36,8 +40,10 @@ std::optional<kv::Denied> check_read(const kv::Access& access, const Read& read,
                                      const Caller& caller) {
   if (const auto* key = std::get_if<std::string>(&read.of))
     return access.check(caller, kv::Right::kRead, *key);
-  if (const auto* range = std::get_if<kv::KeyRange>(&read.of))
+  if (const auto* range = std::get_if<kv::KeyRange>(&read.of)) {
+    if (read.accepts_parts && !access.readable_parts(caller, *range).empty()) return std::nullopt;
     return access.check(caller, kv::Right::kRead, *range);
+  }
   const auto* state = std::get_if<AccessState>(&read.of);
   return access.check(caller, state != nullptr ? state->right : kv::Right::kUser);
 }
@@ -288,7 +294,9 @@ Outcome ClientReads::result_of(const ReplicaState& replica, const Read& read,
   if (const auto* range = std::get_if<kv::KeyRange>(&read.of)) {
     auto view = past_views_.view(replica, *range, at);
     if (!view) return compacted(view.error());
-    return RangeRead{*std::move(view), revision, applied_index, age};
+    RangeRead found{*std::move(view), revision, applied_index, age};
+    if (read.accepts_parts) found.readable = store.access().readable_parts(caller, *range);
+    return found;
   }
   auto item = store.find(std::get<std::string>(read.of), at);
   if (!item) return compacted(item.error());

@@ -9,10 +9,10 @@ import (
 
 const listingHelp = `./dev bench listing [--keys 1000000] [--rate 200] [--seconds 15]
 
-Measures three servers with a million keys of 32 bytes and values of 256 bytes:
+Measures three servers with a million keys of 32 bytes in 100 folders, and values of 256 bytes:
 
-1. the memory of the server with the most, and the slowest of three starts of a follower after
-   kill -9;
+1. the memory of the server with the most, the slowest of three starts of a follower after
+   kill -9, and the time of a request for the folders;
 2. the latency of puts at a fixed rate: alone, and while another client lists all keys on the
    leader repeatedly, page by page at one revision;
 3. the latency of the same puts while one request deletes all keys.
@@ -23,6 +23,7 @@ var listingTable = []line{
 	{"memory of a server, without overwritten keys",
 		"{overhead} times the size of keys and values"},
 	{"start to `/readyz` after `kill -9`", "{start s}"},
+	{"list of the 100 folders with their counts: median, p99", "{folders.p50 ms}, {folders.p99 ms}"},
 	{"p99 of puts, alone and while a client lists all keys", "{alone.p99 ms}, {listed.p99 ms}"},
 	{"puts while one request deletes all keys", "at most {deleted.max s}"},
 }
@@ -54,7 +55,8 @@ func measureListing(c *cluster) {
 	c.start(3)
 	leader, f, filler := c.leader(), figures{}, strings.Repeat("v", 252)
 	writeKeys(leader, c.number("keys"), 1, func(i int) string {
-		return fmt.Sprintf(`"key":"key/%028d","value":"%04d%s"`, i, i%10000, filler)
+		return fmt.Sprintf(`"key":"key/%02d/%025d","value":"%04d%s"`,
+			i*100/c.number("keys"), i, i%10000, filler)
 	})
 	// The log stays in memory until a snapshot replaces it.
 	saves := func() bool { return savesSnapshot(c.servers) }
@@ -71,7 +73,13 @@ func measureListing(c *cluster) {
 			func() bool { return follower.answers("/readyz") })
 		f.raise("start", time.Since(began).Seconds())
 	}
-	report("result", f)
+	lists := newTally("folders")
+	for i := 0; i < 1000; i++ {
+		began := time.Now()
+		must(leader.ask("GET", "/kv/?prefix=key%2F&folders=true", ""))
+		lists.record("list", began, time.Now(), nil)
+	}
+	report("result", f.add("folders.", lists.latencies("list")))
 
 	puts := func(phase string) {
 		progress("puts: %s", phase)
