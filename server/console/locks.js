@@ -48,9 +48,10 @@ export async function readLock(folder) {
   if (!may.allowsList(folder)) return { folder, queue: null };
   const queue = [];
   let keysRead = 0;
-  for await (const { items } of scanKeys(folder, [{ start: '', end: null }], { folders: true })) {
+  const pages = scanKeys(folder, [{ start: '', end: null }], { folders: true });
+  for await (const { items, folders } of pages) {
     queue.push(...items.filter(({ key, lease }) => isInQueue(key, lease)));
-    keysRead += items.length;
+    keysRead += items.length + folders.length;
     if (keysRead > MOST_KEYS) return { folder, queue: null };
   }
   return { folder, queue: inOrder(queue) };

@@ -4,7 +4,7 @@ import { element } from './dom.js';
 import { grouped } from './format.js';
 import { diffLines } from './line_diff.js';
 import { counted } from './phrases.js';
-import { formatted } from './value_formats.js';
+import { formatted, kubernetesFacts } from './value_formats.js';
 
 /** @import {Bytes} from './bytes.js' */
 /** @import {DiffLine} from './line_diff.js' */
@@ -107,11 +107,15 @@ export function versionDiff({ before, item }, exact) {
   const used = exact || hidesChange ? null : laidOut;
   const [old, next] = (used?.texts ?? exactTexts(values)).map((text) => text?.split('\n') ?? []);
   const { lines, minimal } = diffLines(old, next);
+  const types = values.map((value) =>
+    kubernetesFacts(value ?? '').map(([, name]) => name).join(' '));
   const notes = [
     before === undefined && 'The version before is gone, so this is the whole value.',
     before && values[0] === values[1] && 'The same value was written again.',
     hidesChange && (laidOut.format === 'JSON' ? 'Only white space differs.'
       : "The object's fields are the same; only its envelope or encoding differs."),
+    used?.format === 'protobuf' && types[0] && types[1] && types[0] !== types[1] &&
+      `The object's type has changed from ${types[0]} to ${types[1]}.`,
     used?.format === 'JSON' && 'JSON is formatted.',
     used?.format === 'protobuf' && 'Protobuf is shown by field numbers.',
     !minimal && 'The values differ too much to compare them line by line: all lines from the ' +
