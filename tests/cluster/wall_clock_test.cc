@@ -11,8 +11,8 @@ namespace {
 // Only n3 has the test's clock.
 class WrongClock : public testing::Test {
  protected:
-  void SetUp() override {
-    ASSERT_TRUE(cluster_.start({"--disk-reserve", "1MiB"}));
+  void start(const std::string& login_ttl) {
+    ASSERT_TRUE(cluster_.start({"--disk-reserve", "1MiB", "--login-ttl", login_ttl}));
     enable_access_control(cluster_);
     add_user(right_, "shop", R"({"write": [{"prefix": ""}]})");
     expect_ok(right_.client(), "PUT /auth/users/shop", R"({"password": "secret"})");
@@ -31,6 +31,7 @@ class WrongClock : public testing::Test {
 };
 
 TEST_F(WrongClock, EndsNoLoginAndIsNamed) {
+  ASSERT_NO_FATAL_FAILURE(start("1d"));
   const std::string earlier = login_at(right_);
   for (const int days : {3, -3}) {
     test_clock::set_date(std::chrono::system_clock::now() + std::chrono::days(days));
@@ -46,6 +47,22 @@ TEST_F(WrongClock, EndsNoLoginAndIsNamed) {
   EXPECT_TRUE(wrong_.output().contains("has jumped"));
   test_clock::set_date();
   EXPECT_TRUE(eventually([&] { return !cluster_report().contains("n3: its clock is"); }));
+}
+
+// A use would renew a login, so the test waits for its end with other requests.
+TEST_F(WrongClock, KeepsNoLoginAlive) {
+  ASSERT_NO_FATAL_FAILURE(start("1s"));
+  test_clock::set_date(std::chrono::system_clock::now() + std::chrono::days(3));
+  ASSERT_TRUE(eventually([&] { return cluster_report().contains("ahead of the majority's"); }));
+  const std::string login = login_at(wrong_);
+  test_clock::set_date(std::chrono::system_clock::now() - std::chrono::days(3));
+  const auto ended = std::chrono::steady_clock::now() + 4s;
+  ASSERT_TRUE(eventually([&] {
+    return cluster_report().contains("behind the majority's") &&
+           std::chrono::steady_clock::now() > ended;
+  }));
+  for (const Node* node : {&wrong_, &right_})
+    EXPECT_EQ(verdict(node->client_as(login), "PUT /kv/a"), kUnauthenticated) << node->id();
 }
 
 }  // namespace
