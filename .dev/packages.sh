@@ -15,6 +15,7 @@ readonly build_packages=(
 readonly test_packages=(fish golang-go iproute2 jq openssl python3 tmux xz-utils zsh zstd)
 readonly etcd_packages=(
   etcd-client etcd-server golang-etcd-server-dev golang-go jq python3-etcd3gw python3-oslotest
+  python3-requests
 )
 readonly other_programs=(
   caddy chromium clang-19 clang-tidy-19 debhelper dnsmasq-base haproxy lintian man-db nginx

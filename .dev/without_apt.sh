@@ -29,6 +29,7 @@ declare -rA sign_of=(
   [nodejs]='program node' [procps]='program pgrep' [prometheus-cpp-dev]='module prometheus-cpp-pull'
   [protobuf-compiler]='program protoc' [systemd]='program systemctl' [zlib1g-dev]='module zlib'
   [python3-etcd3gw]='python etcd3gw' [python3-oslotest]='python oslotest'
+  [python3-requests]='python requests'
   [binutils]='program readelf' [debhelper]='program dh' [libseccomp2]=optional
   [linux-perf]='program perf' [python3-yaml]='python yaml' [xz-utils]='program xz'
   [systemd-container]='program systemd-nspawn'

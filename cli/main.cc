@@ -58,6 +58,8 @@ int main(int argument_count, char** arguments) {
   anchor::io::report_crashing_entries("anchorctl");
   // Shells have background jobs of scripts ignore SIGINT; it then stays ignored.
   if (std::signal(SIGINT, SIG_IGN) != SIG_IGN) std::signal(SIGINT, exit_interrupted);
+  // The first process of a container gets no signal that it does not handle.
+  if (::getpid() == 1) std::signal(SIGTERM, [](int number) { std::_Exit(128 + number); });
   // If the parent process ignored SIGCHLD, this one could not get the exit codes of its children.
   std::signal(SIGCHLD, SIG_DFL);
   std::ios::sync_with_stdio(false);

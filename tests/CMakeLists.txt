@@ -254,12 +254,18 @@ anchor_script_test(docs.undo docs/http_api.sh ARGUMENT docs/operate/undo.md)
 foreach(name backup trust bucket two_agents compression undo s3_errors credentials faults)
   anchor_script_test(backup.${name} backup/run.sh WAITS ARGUMENT ${name}_test)
 endforeach()
+foreach(name sync mirror run edit)
+  anchor_script_test(config.${name} config/run.sh WAITS ARGUMENT ${name}_test)
+endforeach()
 anchor_script_test(backup.slow_snapshot backup/run.sh WAITS LONG ARGUMENT slow_snapshot_test)
 anchor_command_test(incidents WAITS LONG NEEDS anchor anchorctl launcher
   COMMAND python3 -B ${here}/incidents/trial.py ${PROJECT_BINARY_DIR} --seed 1 --busy-machine
     --kinds standstill killed full_disk wrong_clock)
 
 anchor_script_test(docs.moving_data docs/moving_data.sh OTHER_PROGRAMS TIMEOUT 400)
+anchor_script_test(docs.configuration docs/http_api.sh OTHER_PROGRAMS WAITS
+  ARGUMENT docs/use/configuration.md)
+anchor_script_test(docs.recipes docs/recipes.sh OTHER_PROGRAMS WAITS)
 anchor_script_test(monitoring.rules monitoring/rules.sh OTHER_PROGRAMS)
 anchor_script_test(monitoring.scrape monitoring/scrape.sh OTHER_PROGRAMS)
 anchor_script_test(proxies proxies/run.sh OTHER_PROGRAMS)

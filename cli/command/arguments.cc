@@ -107,28 +107,29 @@ Argument Arguments::flag(const char* name, const char* help, bool& target) {
   return {verb_, *verb_.add_flag(name, target, help)};
 }
 
-Argument Arguments::texts(const char* name, const char* kind, const char* help,
-                          std::vector<std::string>& target) {
-  const Argument argument = add(name, kind, help, [&target](const std::string& text) {
-    target.push_back(text);
-    return Result<void>();
-  });
+Argument Arguments::each(const char* name, const char* kind, const char* help, Take take) {
+  const Argument argument = add(name, kind, help, std::move(take));
   values_.back().option->take_all();
   return argument;
 }
 
+Argument Arguments::texts(const char* name, const char* kind, const char* help,
+                          std::vector<std::string>& target) {
+  return each(name, kind, help, [&target](const std::string& text) {
+    target.push_back(text);
+    return Result<void>();
+  });
+}
+
 Argument Arguments::list(const char* name, const char* kind, const char* help, Take take) {
-  const Argument argument =
-      add(name, kind, help, [take = std::move(take)](const std::string& text) -> Result<void> {
-        for (const auto& part : text | std::views::split(',')) {
-          const std::string value(trimmed({part.begin(), part.end()}));
-          if (value.empty()) continue;
-          if (auto taken = take(value); !taken) return taken;
-        }
-        return {};
-      });
-  values_.back().option->take_all();
-  return argument;
+  return each(name, kind, help, [take = std::move(take)](const std::string& text) -> Result<void> {
+    for (const auto& part : text | std::views::split(',')) {
+      const std::string value(trimmed({part.begin(), part.end()}));
+      if (value.empty()) continue;
+      if (auto taken = take(value); !taken) return taken;
+    }
+    return {};
+  });
 }
 
 Argument Arguments::ranges(const char* name, const char* help, Ranges& target) {

@@ -69,7 +69,8 @@ class Arguments {
   Argument words(const char* name, const char* kind, const char* help,
                  std::vector<std::string>& target);
   Argument flag(const char* name, const char* help, bool& target);
-  // Declares a repeatable flag.
+  // These two functions declare a repeatable flag.
+  Argument each(const char* name, const char* kind, const char* help, Take take);
   Argument texts(const char* name, const char* kind, const char* help,
                  std::vector<std::string>& target);
   // Declares a repeatable flag whose values are separated by commas. Empty values are skipped.

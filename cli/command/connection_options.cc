@@ -280,6 +280,24 @@ Variables child_variables(const GlobalOptions& options, Variables others) {
   return others;
 }
 
+ChildOptions child_options(std::vector<std::string> command, Variables variables,
+                           bool passes_credentials, const GlobalOptions& options) {
+  if (passes_credentials)
+    return {std::move(command), child_variables(options, std::move(variables))};
+  return {std::move(command),
+          std::move(variables),
+          {"ANCHOR_TOKEN", "ANCHOR_USER", "ANCHOR_PASSWORD", "ANCHOR_TLS_CERT", "ANCHOR_TLS_KEY"}};
+}
+
+std::string own_command(const GlobalOptions& options) {
+  std::string command = "anchorctl";
+  for (const auto& [flag, value] : options.connection_flags) {
+    command.append(" ").append(flag).append(" ").append(flag == "--token" ? "..."
+                                                                          : shell_word(value));
+  }
+  return command;
+}
+
 Result<io::TlsContext> load_tls(const Security& security) {
   const auto authorities = io::read_pem_file(security.ca_file);
   const auto certificate = io::read_pem_file(security.certificate_file);

@@ -11,6 +11,7 @@
 #include "cli/command/output.h"
 #include "cli/http/client.h"
 #include "cli/http/security.h"
+#include "cli/process/child_process.h"
 #include "io/tls/tls_engine.h"
 
 namespace anchor::cli {
@@ -51,6 +52,17 @@ std::expected<void, Failure> prepare_security(Security& security, const Console&
 // as the same user.
 using Variables = std::vector<std::pair<std::string, std::string>>;
 Variables child_variables(const GlobalOptions& options, Variables others = {});
+
+// Returns the options for a command that gets `variables`. With `passes_credentials` it also gets
+// child_variables(); otherwise it does not even inherit credentials.
+ChildOptions child_options(std::vector<std::string> command, Variables variables,
+                           bool passes_credentials, const GlobalOptions& options);
+inline constexpr const char* kPassCredentialsHelp =
+    "give the command the endpoints and credentials of anchorctl, in ANCHOR_TOKEN and others";
+
+// Returns "anchorctl" with the connection flags of this command line, for a command that the user
+// may copy. It leaves out a token.
+std::string own_command(const GlobalOptions& options);
 
 // Reads and checks the TLS files.
 Result<io::TlsContext> load_tls(const Security& security);

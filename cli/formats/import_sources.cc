@@ -136,8 +136,11 @@ class SourceReader {
   }
 
   Result<void> read_files(const std::string& directory) {
+    bool has_git = false;
     return read_key_files(
         directory, [&](std::string_view key, std::string_view value) -> Result<void> {
+          if (sources_.found_git && has_git_part(key) && !std::exchange(has_git, true))
+            sources_.found_git(directory);
           const bool database = key.ends_with("/raft.db") || io::Bolt::recognises(value);
           if (format_ == "dir" || !database) return keys_.add(key, value);
           return failure(in_quotes(key) +

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <istream>
 #include <string>
 #include <string_view>
@@ -21,6 +22,8 @@ struct ImportSources {
   std::string format;              // empty: recognised from each path's content
   GoCluster go_cluster;
   bool exact = false;  // see TextFormat
+  // Called with each directory whose files include those of git. May be empty.
+  std::function<void(const std::string& directory)> found_git{};
 };
 
 // Returns whether a file with this beginning is anchor's snapshot, which may be damaged further on.

@@ -58,7 +58,7 @@ Result<void> read_key_file(const std::string& path, const std::string& key,
 }
 
 Result<void> read_key_folder(const std::string& path, const std::string& prefix, int depth,
-                             const TakeKeyFile& take) {
+                             const TakeKeyFile& take, const KeyFileRules& rules) {
   if (depth > kDeepestFolder)
     return failure("the folders below " + in_quotes(prefix) + " are nested too deeply");
   const auto folder = io::File::open(path, O_RDONLY | O_DIRECTORY);
@@ -70,15 +70,16 @@ Result<void> read_key_folder(const std::string& path, const std::string& prefix,
     const std::string name = at->path().filename();
     const auto status = at->symlink_status(error);
     if (error) break;
-    const std::string key = prefix + decoded_name(name);
+    const std::string key = prefix + (rules.decodes_names ? decoded_name(name) : name);
+    if (rules.skips && rules.skips(key)) continue;
     Result<void> read;
     if (is_regular_file(status)) {
       read = read_key_file(at->path(), key, take);
     } else if (is_directory(status)) {
-      const bool cut = name.size() > kNameBytes && name.ends_with('%');
+      const bool cut = rules.decodes_names && name.size() > kNameBytes && name.ends_with('%');
       read = read_key_folder(
           at->path(), cut ? prefix + decoded_name(name.substr(0, name.size() - 1)) : key + "/",
-          depth + 1, take);
+          depth + 1, take, rules);
     } else {
       read = failure(in_quotes(key) +
                      " is a symbolic link or a special file; remove it, or replace it by a copy");
@@ -127,8 +128,14 @@ Result<void> write_key_file(const std::string& directory, std::string_view key,
   return {};
 }
 
-Result<void> read_key_files(const std::string& directory, const TakeKeyFile& take) {
-  return read_key_folder(directory, "", 0, take);
+Result<void> read_key_files(const std::string& directory, const TakeKeyFile& take,
+                            const KeyFileRules& rules) {
+  return read_key_folder(directory, "", 0, take, rules);
+}
+
+bool has_git_part(std::string_view path) {
+  return path == ".git" || path.starts_with(".git/") || path.ends_with("/.git") ||
+         path.contains("/.git/");
 }
 
 }  // namespace anchor::cli

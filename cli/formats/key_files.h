@@ -17,8 +17,18 @@ Result<void> write_key_file(const std::string& directory, std::string_view key,
 
 using TakeKeyFile = std::function<Result<void>(std::string_view key, std::string_view value)>;
 
+struct KeyFileRules {
+  bool decodes_names = true;  // otherwise a file's key is exactly its path
+  // Returns whether to leave out the file or folder with this key. May be empty.
+  std::function<bool(std::string_view key)> skips{};
+};
+
 // Reads all files below `directory`. Symbolic links and special files are errors. A file that is
 // too large for a value is cut one byte after the limit.
-Result<void> read_key_files(const std::string& directory, const TakeKeyFile& take);
+Result<void> read_key_files(const std::string& directory, const TakeKeyFile& take,
+                            const KeyFileRules& rules = {});
+
+// Returns whether one of the names in the path is ".git".
+bool has_git_part(std::string_view path);
 
 }  // namespace anchor::cli

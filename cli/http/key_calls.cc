@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "core/base/text.h"
+#include "core/kv/types/limits.h"
 #include "io/text/json_bytes.h"
 
 namespace anchor::cli {
@@ -46,6 +47,7 @@ std::expected<std::optional<Json>, Failure> KeyPages::next() {
   // The next key after `prefix` in byte order is `prefix` with a zero byte appended.
   if (query_.exact) target.add("end", query_.prefix + '\0');
   if (query_.keys_only) target.add("keys", "true");
+  if (query_.folders) target.add("folders", "true");
   if (revision_ == 0) {
     query_.read.add_to(target);
     if (!query_.start.empty()) target.add("start", query_.start);
@@ -54,12 +56,12 @@ std::expected<std::optional<Json>, Failure> KeyPages::next() {
     target.add("consistency", query_.read.consistency);
     target.add("revision", revision_).add("start", start_);
   }
-  auto page = ask_json(client_, {.target = target.text()});
+  auto page = ask_json(client_, {.target = target.text(), .stop = query_.stop});
   if (!page) return std::unexpected(page.error());
   const std::uint64_t revision = number_in(*page, "revision");
   if (revision == 0 || !page->contains("kvs")) return std::unexpected(foreign_reply("list"));
   revision_ = revision;
-  taken_ += list_in(*page, "kvs").size();
+  taken_ += list_in(*page, "kvs").size() + list_in(*page, "folders").size();
   const bool more = page->value("more", Json(false)) == true;
   ended_ = !more || taken_ == query_.limit;
   if (more) {
@@ -104,6 +106,19 @@ std::expected<Json, Failure> key_value(std::string_view key, const HttpReplyIn& 
   return json;
 }
 
+std::expected<anchor::client::KeyValue, Failure> key_value_in(const Json& json) {
+  auto key = bytes_in(json, "key", "key_encoding");
+  if (!key) return std::unexpected(key.error());
+  auto value = json.contains("value") ? bytes_in(json, "value", "encoding") : std::string();
+  if (!value) return std::unexpected(value.error());
+  return anchor::client::KeyValue{.key = *std::move(key),
+                                  .value = *std::move(value),
+                                  .create_revision = number_in(json, "create_revision"),
+                                  .mod_revision = number_in(json, "mod_revision"),
+                                  .version = number_in(json, "version"),
+                                  .lease = number_in(json, "lease")};
+}
+
 std::expected<HttpReplyIn, Failure> put_key(Client& client, std::string_view key,
                                             std::string_view value, const WriteOptions& options,
                                             const PutLease& lease) {
@@ -116,6 +131,24 @@ std::expected<HttpReplyIn, Failure> put_key(Client& client, std::string_view key
                        .target = target.text(),
                        .headers = condition_headers(options),
                        .body = as_bytes(value)});
+}
+
+std::expected<HttpReplyIn, Failure> put_with_same_lease(Client& client, std::string_view key,
+                                                        std::string_view value,
+                                                        const WriteOptions& options,
+                                                        std::uint64_t lease) {
+  if (lease == 0) return put_key(client, key, value, options, {});
+  auto reply = put_key(client, key, value, options, {.id = lease});
+  if (reply || reply.error().code != ExitCode::kNotFound) return reply;
+  const auto left = ask_json(client, {.target = "/lease/" + std::to_string(lease)});
+  if (!left) return std::unexpected(left.error());
+  const Duration ttl = std::chrono::milliseconds(number_in(*left, "remaining_ms"));
+  return put_key(client, key, value, options, {.ttl = std::max(ttl, kv::kLeaseTtlLeast)});
+}
+
+std::string describe_new_lease(std::uint64_t old_lease, std::uint64_t new_lease) {
+  return "lease " + std::to_string(new_lease) + " replaces lease " + std::to_string(old_lease) +
+         ", and expires at the same time";
 }
 
 std::expected<HttpReplyIn, Failure> erase_key(Client& client, std::string_view key,

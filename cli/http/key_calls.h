@@ -3,12 +3,14 @@
 #include <cstdint>
 #include <expected>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
+#include "cli/library/include/anchor/client.h"
 
 namespace anchor::cli {
 
@@ -31,8 +33,10 @@ class KeyPages {
     std::string start{};  // the first key; empty for all with the prefix
     bool exact = false;   // only the key that equals `prefix`
     bool keys_only = false;
+    bool folders = false;  // one level of folders in place of the keys in them
     std::optional<std::uint64_t> limit{};
     ReadOptions read{};
+    std::stop_token stop{};
   };
   // The client must outlive this object.
   KeyPages(Client& client, Query query) : client_(client), query_(std::move(query)) {}
@@ -61,6 +65,9 @@ std::expected<HttpReplyIn, Failure> get_key(Client& client, std::string_view key
 // read.
 std::expected<Json, Failure> key_value(std::string_view key, const HttpReplyIn& reply);
 
+// Reads a key-value of the HTTP API. Fields that it lacks stay empty.
+std::expected<anchor::client::KeyValue, Failure> key_value_in(const Json& json);
+
 // The options that puts and deletes share.
 struct WriteOptions {
   std::optional<std::uint64_t> if_revision{};
@@ -78,6 +85,15 @@ struct PutLease {
 std::expected<HttpReplyIn, Failure> put_key(Client& client, std::string_view key,
                                             std::string_view value, const WriteOptions& options,
                                             const PutLease& lease);
+
+// Writes a key that has this lease, or none if that is zero. A lease that `ttl` has created accepts
+// no second write, so the key then gets a new lease that expires at the same time.
+std::expected<HttpReplyIn, Failure> put_with_same_lease(Client& client, std::string_view key,
+                                                        std::string_view value,
+                                                        const WriteOptions& options,
+                                                        std::uint64_t lease);
+// Returns the note for that case.
+std::string describe_new_lease(std::uint64_t old_lease, std::uint64_t new_lease);
 
 std::expected<HttpReplyIn, Failure> erase_key(Client& client, std::string_view key,
                                               const WriteOptions& options);

@@ -93,7 +93,8 @@ class WatchLink {
   Duration pause_ = kPauseBeforeRetry;
 };
 
-WatchGoesOn take_event(const StreamEvent& event, WatchPlace& place, const TakeChange& take) {
+WatchGoesOn take_event(const StreamEvent& event, WatchPlace& place, const WatchQuery& query,
+                       const TakeChange& take) {
   const Json data = Json::parse(event.data, nullptr, /*allow_exceptions=*/false);
   if (!data.is_object()) return std::unexpected(foreign_reply("event"));
   if (event.type == "progress") {
@@ -111,7 +112,9 @@ WatchGoesOn take_event(const StreamEvent& event, WatchPlace& place, const TakeCh
   const std::uint64_t revision = number_in(data, "mod_revision");
   WatchGoesOn goes_on = place.see(revision) ? take(event.type, data) : true;
   // Only the last event of a revision has an ID.
-  if (!event.id.empty()) place.complete(revision);
+  if (event.id.empty()) return goes_on;
+  place.complete(revision);
+  if (goes_on && query.completed) query.completed(revision);
   return goes_on;
 }
 
@@ -132,12 +135,13 @@ std::expected<void, Failure> follow_changes(Client& client, const WatchQuery& qu
     place.begin();
     EventStream stream([&](const StreamEvent& event) {
       if (query.stop.stop_requested()) return false;
-      goes_on = take_event(event, place, take);
+      goes_on = take_event(event, place, query, take);
       leaves = link.leaves_after(event);
       return goes_on.value_or(false) && !leaves;
     });
     const auto feed = [&](std::string_view bytes) {
       link.heard();
+      if (query.heard) query.heard();
       return stream.feed(bytes);
     };
     Target target("/watch");
@@ -153,7 +157,8 @@ std::expected<void, Failure> follow_changes(Client& client, const WatchQuery& qu
       break;
     if (!reply && !(link.begun() && is_outage(reply.error())))
       return std::unexpected(reply.error());
-    leaves ? client.prefer_next_endpoint() : link.wait(place.next());
+    leaves || !query.resumes ? client.prefer_next_endpoint() : link.wait(place.next());
+    if (!query.resumes) break;
   }
   return {};
 }

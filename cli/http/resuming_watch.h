@@ -18,6 +18,12 @@ struct WatchQuery {
   std::uint64_t from = 1;  // the first revision
   // If not zero, the watch ends after this revision, and `from` may be zero: the oldest change.
   std::uint64_t to = 0;
+  // If false, the watch also ends with its connection, and the client turns to another endpoint.
+  bool resumes = true;
+  // Called whenever a server has sent something. May be empty.
+  std::function<void()> heard{};
+  // Called after the last change of each revision. May be empty.
+  std::function<void(std::uint64_t revision)> completed{};
   // Called when the connection is lost, and when it is restored. May be empty.
   std::function<void(const std::string&)> note{};
   std::stop_token stop{};

@@ -12,7 +12,7 @@ find_package(Threads REQUIRED)
 
 # The typed interface. Tests link it with anchor_cli, which has the shared sources too.
 add_library(anchor_client_api OBJECT
-  conversions.cc create.cc keys.cc leases.cc locks.cc transactions.cc watches.cc)
+  conversions.cc create.cc keys.cc leases.cc locks.cc transactions.cc views.cc watches.cc)
 
 # Each folder declares a target with what it shares. The targets carry sources and not objects, so
 # that the library is one position-independent archive, and the programs keep their own options.

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "cli/http/key_calls.h"
 #include "core/base/text.h"
 #include "core/kv/types/limits.h"
 
@@ -96,16 +97,9 @@ Result<void> check_all(std::initializer_list<Result<void>> checks) {
 }
 
 Result<KeyValue> item_of(const cli::Json& json) {
-  auto key = cli::bytes_in(json, "key", "key_encoding");
-  if (!key) return error_of(key.error());
-  auto value = json.contains("value") ? cli::bytes_in(json, "value", "encoding") : std::string();
-  if (!value) return error_of(value.error());
-  return KeyValue{.key = *std::move(key),
-                  .value = *std::move(value),
-                  .create_revision = cli::number_in(json, "create_revision"),
-                  .mod_revision = cli::number_in(json, "mod_revision"),
-                  .version = cli::number_in(json, "version"),
-                  .lease = cli::number_in(json, "lease")};
+  auto item = cli::key_value_in(json);
+  if (!item) return error_of(item.error());
+  return *std::move(item);
 }
 
 Result<void> append_items(const cli::Json& json, std::vector<KeyValue>& items) {

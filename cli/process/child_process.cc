@@ -19,8 +19,8 @@
 namespace anchor::cli {
 namespace {
 
-std::vector<std::string> environment_with(
-    const std::vector<std::pair<std::string, std::string>>& variables) {
+std::vector<std::string> environment_of(const ChildOptions& options) {
+  const auto& variables = options.variables;
   std::vector<std::string> texts;
   for (const auto& [name, value] : variables) {
     if (!value.contains('\0')) texts.push_back(name + "=" + value);
@@ -29,7 +29,9 @@ std::vector<std::string> environment_with(
     const std::string_view text(*line);
     const std::string_view name = text.substr(0, text.find('='));
     const auto replaced = [&](const auto& variable) { return variable.first == name; };
-    if (std::ranges::none_of(variables, replaced)) texts.emplace_back(text);
+    if (std::ranges::none_of(variables, replaced) &&
+        std::ranges::count(options.withheld, name) == 0)
+      texts.emplace_back(text);
   }
   return texts;
 }
@@ -61,7 +63,7 @@ Result<Descriptor> input_file(const std::string& bytes) {
 Result<ChildProcess> ChildProcess::start(const ChildOptions& options) {
   ANCHOR_ASSERT(!options.command.empty());
   std::vector<std::string> words = options.command;
-  std::vector<std::string> environment = environment_with(options.variables);
+  std::vector<std::string> environment = environment_of(options);
   posix_spawn_file_actions_t files;
   posix_spawnattr_t attributes;
   posix_spawn_file_actions_init(&files);

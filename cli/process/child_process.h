@@ -18,6 +18,8 @@ struct ChildOptions {
   // Added to the environment of this process, or replacing its variables. A variable whose value
   // contains a zero byte is left out.
   std::vector<std::pair<std::string, std::string>> variables{};
+  // Variables of this process that the child does not inherit.
+  std::vector<std::string> withheld{};
   // The child's standard input; nullopt to inherit that of this process.
   std::optional<std::string> input{};
   // Makes reads from standard input fail, so that the child does not mistake a missing input for an

@@ -1,5 +1,6 @@
 #include "cli/process/guarded_command.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
@@ -22,6 +23,7 @@
 
 #include "cli/process/signal_queue.h"
 #include "core/base/assert.h"
+#include "core/base/text.h"
 #include "io/storage/file.h"
 
 namespace anchor::cli {
@@ -75,10 +77,18 @@ bool is_for_process_group(int signal) {
   return std::ranges::find(kSignals, signal) != kSignals.end();
 }
 
-bool asks_to_end(int signal) {
-  // SIGHUP is not included: it tells many programs to reload their configuration.
-  static constexpr std::array kSignals{SIGINT, SIGQUIT, SIGTERM};
-  return std::ranges::find(kSignals, signal) != kSignals.end();
+// The guard runs no other program, so it must itself close what a program would not inherit.
+// Otherwise it would keep the connections and file locks of its parent.
+void close_private_descriptors(std::initializer_list<int> kept) {
+  std::vector<int> numbers;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at("/proc/self/fd", error), end; !error && at != end;
+       at.increment(error))
+    numbers.push_back(static_cast<int>(parse_number(at->path().filename().string()).value_or(0)));
+  for (const int number : numbers) {
+    if (::fcntl(number, F_GETFD) == FD_CLOEXEC && std::ranges::count(kept, number) == 0)
+      ::close(number);
+  }
 }
 
 // The process between this one and the command. Orphaned descendants of the command become its
@@ -216,6 +226,7 @@ class Guard {
   sigset_t all;
   sigfillset(&all);
   ::sigprocmask(SIG_BLOCK, &all, nullptr);
+  close_private_descriptors({orders, started.number(), options.output.value_or(-1)});
   auto command = ChildProcess::start(options);
   if (!command) {
     const std::string& message = command.error().message;
@@ -268,14 +279,36 @@ std::optional<int> GuardedCommand::wait() const {
 
 bool GuardedCommand::ran_out_of_time() const {
   char message = 0;
-  return ::recv(orders_.number(), &message, sizeof(message), MSG_DONTWAIT) > 0;
+  const auto receive = [&] {
+    return ::recv(orders_.number(), &message, sizeof(message), MSG_DONTWAIT);
+  };
+  // If the guard has left an order unread, Linux reports that before the guard's message.
+  const ssize_t size = receive();
+  return (size < 0 && errno == ECONNRESET ? receive() : size) > 0;
 }
 
 void GuardedCommand::signal(int number) const {
   send_order({.kind = Order::Kind::kSignal, .signal = number});
 }
+
+void GuardedCommand::forward(const signalfd_siginfo& received) const {
+  static constexpr std::array kOfTerminals{SIGINT, SIGQUIT, SIGHUP, SIGTSTP, SIGCONT, SIGWINCH};
+  const int number = static_cast<int>(received.ssi_signo);
+  // When a terminal is closed, only the leader of its session is told.
+  const bool reaches_command = received.ssi_code == SI_KERNEL &&
+                               std::ranges::count(kOfTerminals, number) > 0 &&
+                               (number != SIGHUP || ::getsid(0) != ::getpid());
+  if (!reaches_command) return signal(number);
+  // After Ctrl-Z, the shell waits until this process stops.
+  if (number == SIGTSTP) ::raise(SIGSTOP);
+}
+
 void GuardedCommand::run_until(BootClock::time_point end) const {
   send_order({.kind = Order::Kind::kRunUntil, .end = end});
+}
+
+Failure cannot_run(const Error& error) {
+  return {ExitCode::kLocalFile, error.message, "does it exist, and is it in PATH?"};
 }
 
 // A failed write means that the guard has ended, so the order is not needed.

@@ -1,10 +1,13 @@
 #pragma once
 
+#include <sys/signalfd.h>
+
 #include <optional>
 #include <utility>
 
 #include "cli/process/boot_clock.h"
 #include "cli/process/child_process.h"
+#include "cli/process/failure.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
 
@@ -17,8 +20,8 @@ class GuardedCommand {
  public:
   // Starts the guard and the command. To end processes, the guard sends SIGTERM, and SIGKILL to
   // those that still run after `grace`. `end` is as in run_until(), and holds from the command's
-  // first instruction on. Requires: this process has no other threads yet, except for lookups of
-  // names.
+  // first instruction on. The guard is a fork of this process, and takes no locks but those of the
+  // allocator. So other threads may run.
   static Result<GuardedCommand> start(const ChildOptions& options, Duration grace,
                                       BootClock::time_point end = BootClock::time_point::max());
 
@@ -27,6 +30,9 @@ class GuardedCommand {
   // Sends a signal to the command. Signals that a terminal sends to all its processes also go to
   // all processes that the command has started.
   void signal(int number) const;
+  // Sends a signal that this process has received, unless it comes from the terminal, which also
+  // sends it to the command.
+  void forward(const signalfd_siginfo& received) const;
   // Sets the time at which the guard kills the command; `grace` earlier it asks the command to end.
   // This works even if this process is stopped by then. Replaces an earlier time.
   void run_until(BootClock::time_point end) const;
@@ -50,5 +56,8 @@ class GuardedCommand {
   ChildProcess guard_;
   Descriptor orders_;  // to the guard, which ends the command when this end is closed
 };
+
+// Returns the failure for an error of GuardedCommand::start().
+Failure cannot_run(const Error& error);
 
 }  // namespace anchor::cli

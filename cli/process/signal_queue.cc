@@ -29,6 +29,10 @@ bool is_ignored(int signal) {
   return action.sa_handler == SIG_IGN;
 }
 
+bool asks_to_end(int signal) {
+  return signal == SIGINT || signal == SIGQUIT || signal == SIGTERM;
+}
+
 bool ends_by_default(int signal) {
   static constexpr std::array kOthers{SIGCHLD, SIGCONT, SIGSTOP, SIGTSTP,
                                       SIGTTIN, SIGTTOU, SIGURG,  SIGWINCH};

@@ -22,6 +22,10 @@ sigset_t forwarded_signals();
 // Returns whether this process ignores the signal, for example SIGHUP under nohup.
 bool is_ignored(int signal);
 
+// Returns whether the signal tells a command to end. SIGHUP tells many to reload their
+// configuration instead.
+bool asks_to_end(int signal);
+
 // Returns whether the signal ends a program that does not handle it.
 bool ends_by_default(int signal);
 

@@ -1,9 +1,9 @@
 #include "cli/snapshot/new_cluster.h"
 
 #include <algorithm>
-#include <cctype>
 #include <random>
 
+#include "cli/command/escapes.h"
 #include "cli/files/new_directory.h"
 #include "cli/http/answer.h"
 #include "core/raft/types/successor.h"
@@ -17,16 +17,6 @@ namespace {
 
 // A server's default HTTP port is this much higher than its peer port.
 constexpr std::uint16_t kHttpPortDistance = 1000;
-
-std::string shell_word(const std::string& text) {
-  const auto plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 || std::string_view("/.-_:").contains(static_cast<char>(c));
-  };
-  if (std::ranges::all_of(text, plain)) return text;
-  std::string word = "'";
-  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return word + "'";
-}
 
 std::string start_command(const std::string& directory, const raft::Member& member) {
   const io::HostPort peer = io::parse_host_port(member.address).value_or(io::HostPort());

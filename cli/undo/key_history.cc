@@ -26,6 +26,23 @@ Failure after_newest(std::uint64_t revision) {
   return {.cause = "--rev begins after the newest revision, which is " + std::to_string(revision)};
 }
 
+// `first` is the oldest version that was shown, if there was one.
+void note_compacted(const Selection& selection, const std::optional<Version>& first,
+                    const Context& context) {
+  constexpr const char* kHint = "a backup reaches further back: add --from URL";
+  if (!selection.prefix && first && first->number > 1) {
+    return print_note(first->number == 2
+                          ? "1 older version of the key is gone: it was compacted"
+                          : grouped(first->number - 1) +
+                                " older versions of the key are gone: they were compacted",
+                      context, kHint);
+  }
+  const auto oldest = context.client.send({.target = revision_target().add("revision", 1).text()});
+  if (!oldest && oldest.error().server_code == "compacted")
+    print_note("older changes may be gone: the beginning of the history was compacted", context,
+               kHint);
+}
+
 // Replays the spans of one cluster.
 class BackupHistory {
  public:
@@ -65,7 +82,8 @@ class BackupHistory {
     take_({change.after
                ? Version::of(*change.after)
                : Version{.key = std::string(change.key()), .revision = change.revision.value()},
-           !change.after, time, author});
+           !change.after, time, author,
+           change.before ? std::optional(change.before->copy_of_value()) : std::nullopt});
     return {};
   }
 
@@ -95,37 +113,45 @@ Result<Period> parse_period(std::string_view text) {
 }
 
 std::expected<void, Failure> history_in_cluster(const Selection& selection, const Period& period,
-                                                const Context& context, const TakeEntry& take) {
+                                                bool wants_replaced, const Context& context,
+                                                const TakeEntry& take) {
   // Finds the last revision, or checks that it exists.
   auto last = keys_in_cluster(context.client, {selection.key, false}, period.to.revision);
   if (!last) return std::unexpected(last.error());
   if (period.from && period.from->revision > last->revision)
     return std::unexpected(after_newest(last->revision));
-  bool shows_first = !selection.prefix;
+  std::optional<Version> first;
+  const auto show = [&](const HistoryEntry& entry) {
+    if (!first) first = entry.version;
+    take(entry);
+  };
   const auto take_event = [&](const std::string& type, const Json& change) -> WatchGoesOn {
-    const auto before = change.find("prev");
-    if (std::exchange(shows_first, false) && before != change.end() && before->is_object()) {
-      const auto entry = entry_of_event("put", *before);
-      if (entry) take(*entry);
-    }
-    const auto entry = entry_of_event(type, change);
+    auto entry = entry_of_event(type, change);
     if (!entry) return std::unexpected(entry.error());
-    take(*entry);
+    if (const auto before = Version::of(change.value("prev", Json()))) {
+      if (!selection.prefix && !first) show({*before});
+      entry->replaced = before->value;
+    }
+    show(*entry);
     return true;
   };
   auto followed = follow_changes(context.client,
                                  {.key = selection.key,
                                   .prefix = selection.prefix,
-                                  .previous = shows_first,
+                                  .previous = wants_replaced || !selection.prefix,
                                   .from = period.from ? period.from->revision.value_or(0) + 1 : 0,
                                   .to = last->revision},
                                  take_event);
   if (!followed && followed.error().server_code == "compacted")
     followed.error().hint = "give a later revision with --rev, or read a backup with --from URL";
-  if (!followed || !shows_first) return followed;
-  const auto unchanged = last->next();
-  if (!unchanged) return std::unexpected(unchanged.error());
-  if (*unchanged) take({**unchanged});
+  if (!followed) return followed;
+  if (!selection.prefix && !first) {
+    const auto unchanged = last->next();
+    if (!unchanged) return std::unexpected(unchanged.error());
+    if (*unchanged) show({**unchanged});
+  }
+  context.console.out.flush();
+  if (!period.from) note_compacted(selection, first, context);
   return {};
 }
 

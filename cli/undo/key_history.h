@@ -24,15 +24,17 @@ struct HistoryEntry {
   // Only a backup knows these two, and only for the changes in its log.
   std::optional<backup::Interval> time{};
   std::optional<backup::Author> author{};
+  std::optional<std::string> replaced{};  // the value before the change, if it is known
 };
 using TakeEntry = std::function<void(const HistoryEntry&)>;
 
 // These functions pass the changes to `take`, the oldest first. The history of a single key begins
 // with the value that it had before them.
 
-// Requires: the period has no times.
+// Notes if older changes are compacted. Requires: the period has no times.
 std::expected<void, Failure> history_in_cluster(const Selection& selection, const Period& period,
-                                                const Context& context, const TakeEntry& take);
+                                                bool wants_replaced, const Context& context,
+                                                const TakeEntry& take);
 // Reads the cluster that has the end of the period.
 std::expected<void, Failure> history_in_backup(const backup::Source& source,
                                                const Selection& selection, const Period& period,

@@ -1,11 +1,10 @@
 #include "cli/undo/key_versions.h"
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "cli/http/key_calls.h"
-#include "io/monitor/format.h"
+#include "cli/undo/value_display.h"
 #include "io/text/json_bytes.h"
 
 namespace anchor::cli::undo {
@@ -50,7 +49,7 @@ struct StoredVersions {
 
 Version Version::of(const kv::Item& item) {
   return {std::string(item.key()), item.copy_of_value(), item.mod_revision().value(),
-          item.lease().value()};
+          item.lease().value(), item.version()};
 }
 
 std::expected<Version, Failure> Version::of(const Json& item) {
@@ -58,7 +57,7 @@ std::expected<Version, Failure> Version::of(const Json& item) {
   auto value = bytes_in(item, "value", "encoding");
   if (!key || !value) return std::unexpected(foreign_reply("key"));
   return Version{*std::move(key), *std::move(value), number_in(item, "mod_revision"),
-                 number_in(item, "lease")};
+                 number_in(item, "lease"), number_in(item, "version")};
 }
 
 Json Version::json() const {
@@ -91,15 +90,6 @@ KeysAt keys_in_store(const kv::Store& store, const Selection& selection) {
           }};
 }
 
-std::string value_cell(std::string_view value, const Console& console, std::size_t offset) {
-  constexpr std::size_t kShownBytes = 400;
-  if (!console.out_is_terminal || value.size() <= kShownBytes) return cell_text(value, console);
-  const std::size_t first = offset < kShownBytes / 2 ? 0 : offset - kShownBytes / 10;
-  return (first > 0 ? "..." : "") + cell_text(value.substr(first, kShownBytes), console) +
-         (first + kShownBytes < value.size() ? "..." : "") + "  (" + monitor::amount(value.size()) +
-         ")";
-}
-
 Json Difference::json() const {
   Json fields{{"type", !before ? "created" : !after ? "deleted" : "changed"}};
   io::put_bytes(fields, "key", "key_encoding", key());
@@ -108,20 +98,33 @@ Json Difference::json() const {
   return fields;
 }
 
-void Difference::print(const Context& context) const {
+void Difference::print(bool by_lines, const Context& context) const {
+  const Console& console = context.console;
   const bool leases_differ = before && after && before->lease != after->lease;
-  const std::size_t same_bytes =
-      before && after
-          ? std::ranges::mismatch(before->value, after->value).in1 - before->value.begin()
-          : 0;
-  const auto print_line = [&](const char* sign, const Version& version, Color color) {
-    std::string line = sign + cell_text(version.key, context.console) + "  " +
-                       value_cell(version.value, context.console, same_bytes);
+  ValuePair values;
+  if (before) values.before = before->value;
+  if (after) values.after = after->value;
+  if ((by_lines || console.out_is_terminal) && values.has_lines()) {
+    std::string line = (!before ? "+ " : !after ? "- " : "~ ") + cell_text(key(), console);
+    if (before && after && leases_differ) {
+      line += "  (lease " + std::to_string(before->lease) + " becomes " +
+              std::to_string(after->lease) + ")";
+    }
+    print_table({{{line, !before  ? Color::kGreen
+                         : !after ? Color::kRed
+                                  : Color::kYellow}}},
+                context);
+    return print_changed_lines(values, context);
+  }
+  const auto print_line = [&](const char* sign, const Version& version,
+                              std::optional<std::string_view> other, Color color) {
+    std::string line =
+        sign + cell_text(version.key, console) + "  " + value_cell(version.value, other, console);
     if (leases_differ) line += "  (lease " + std::to_string(version.lease) + ")";
     print_table({{{line, color}}}, context);
   };
-  if (before) print_line("- ", *before, Color::kRed);
-  if (after) print_line("+ ", *after, Color::kGreen);
+  if (before) print_line("- ", *before, values.after, Color::kRed);
+  if (after) print_line("+ ", *after, values.before, Color::kGreen);
 }
 
 std::expected<void, Failure> for_each_difference(const KeysAt& before, const KeysAt& after,

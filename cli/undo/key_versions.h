@@ -28,6 +28,7 @@ struct Version {
   std::string value{};
   std::uint64_t revision = 0;
   std::uint64_t lease = 0;
+  std::uint64_t number = 0;  // of the key's writes, up to this one
 
   static Version of(const kv::Item& item);
   // Reads a key-value of the HTTP API.
@@ -47,9 +48,6 @@ std::expected<KeysAt, Failure> keys_in_cluster(Client& client, const Selection& 
                                                std::optional<std::uint64_t> revision);
 KeysAt keys_in_store(const kv::Store& store, const Selection& selection);
 
-// Returns a value for one line. On a terminal, a long one is cut to the part around this offset.
-std::string value_cell(std::string_view value, const Console& console, std::size_t offset = 0);
-
 // A key whose value or lease differs. One of the two may be missing.
 struct Difference {
   std::optional<Version> before{};
@@ -57,8 +55,9 @@ struct Difference {
 
   const std::string& key() const { return before ? before->key : after.value().key; }
   Json json() const;
-  // Prints a line with '-' for `before`, and one with '+' for `after`.
-  void print(const Context& context) const;
+  // Prints a line with '-' for `before`, and one with '+' for `after`. On a terminal, and with
+  // `by_lines`, a value of several lines gets a line for its key and then those that differ.
+  void print(bool by_lines, const Context& context) const;
 };
 
 // Passes the differences to `take` in the order of their keys.

@@ -307,16 +307,21 @@ class ClusterNames {
     constexpr std::uint64_t kMostKeys = 1000;
     Target target("/kv/");
     target.add("prefix", begun).add("keys", "true").add("consistency", "stale");
-    const Json list = ask(target.add("limit", kMostKeys).text());
+    target.add("limit", kMostKeys);
+    Json list = ask(Target(target).add("folders", "true").text());
+    // Servers up to version 0.4.0 list no folders.
+    if (list.empty() && was_refused_) list = ask(target.text());
     // If the list is incomplete, the shell could complete a common prefix that not all keys have.
     if (list.value("more", Json(false)) == true) return {};
     std::set<std::string> words;
-    for (const Json& item : list_in(list, "kvs")) {
-      const auto key = bytes_in(item, "key", "key_encoding");
-      // Skip keys that cannot be displayed or typed.
-      if (!key || *key != printable(*key) || !valid_utf8(*key)) continue;
-      const std::size_t slash = key->find('/', begun.size());
-      words.insert(slash == std::string::npos ? *key : key->substr(0, slash + 1));
+    for (const auto& [entries, name] : {std::pair("kvs", "key"), std::pair("folders", "prefix")}) {
+      for (const Json& entry : list_in(list, entries)) {
+        const auto key = bytes_in(entry, name, "key_encoding");
+        // Skip keys that cannot be displayed or typed.
+        if (!key || *key != printable(*key) || !valid_utf8(*key)) continue;
+        const std::size_t slash = key->find('/', begun.size());
+        words.insert(slash == std::string::npos ? *key : key->substr(0, slash + 1));
+      }
     }
     std::vector<Candidate> found;
     for (const std::string& word : words) found.push_back({word});
@@ -329,6 +334,7 @@ class ClusterNames {
     for (const std::string& endpoint : endpoints_) {
       const auto reply = client_.ask(endpoint, {.target = target}, {kPatience, kPatience});
       if (reply && denial_in(endpoint, *reply)) break;
+      was_refused_ |= reply && reply->status == 400;
       if (!reply || reply->status != 200) continue;
       if (auto json = json_of(*reply)) return *std::move(json);
     }
@@ -337,6 +343,7 @@ class ClusterNames {
 
   Client& client_;
   const std::vector<std::string> endpoints_;
+  bool was_refused_ = false;  // a server has found a request invalid
 };
 
 // Returns the choices in a placeholder such as "table|json|raw". Upper-case words, as in "FILE|-",

@@ -2,6 +2,7 @@
 
 #include "cli/backup/typed_time.h"
 #include "cli/undo/key_history.h"
+#include "cli/undo/value_display.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 
@@ -45,6 +46,17 @@ std::string origin_text(const undo::HistoryEntry& entry) {
          "  ";
 }
 
+void print_change(const undo::HistoryEntry& entry, bool by_lines, const Context& context) {
+  const Console& console = context.console;
+  console.out << (entry.deleted ? "delete  " : "put  ") << cell_text(entry.version.key, console);
+  const undo::ValuePair values{entry.replaced, entry.version.value};
+  const bool has_lines = !entry.deleted && by_lines && values.has_lines();
+  if (!entry.deleted && !has_lines)
+    console.out << "  " << undo::value_cell(entry.version.value, values.before, console);
+  console.out << "\n";
+  if (has_lines) undo::print_changed_lines(values, context);
+}
+
 class HistoryVerb final : public Verb {
  public:
   VerbHelp help() const override {
@@ -59,6 +71,7 @@ class HistoryVerb final : public Verb {
     arguments.flag("--prefix", "all keys that begin with KEY", selection_.prefix);
     arguments.parsed("--rev", "A..B", "only the changes after A, up to B; either may be left out",
                      undo::parse_period, period_);
+    undo::declare_by_lines(arguments, by_lines_);
     source_.declare(arguments, "URL", kPastUrlHelp);
   }
   Result<void> check(const GlobalOptions&) const override {
@@ -74,26 +87,24 @@ class HistoryVerb final : public Verb {
  private:
   undo::Selection selection_{.prefix = false};
   undo::Period period_;
+  bool by_lines_ = false;
   backup::SourceFlags source_;
 };
 
 ExitCode HistoryVerb::run(const Context& context) const {
   undo::JsonListPrinter list(context, Json::object(), "changes");
+  const bool by_lines = by_lines_ || context.console.out_is_terminal;
   std::uint64_t count = 0;
   const undo::TakeEntry print = [&](const undo::HistoryEntry& entry) {
     ++count;
     if (context.options.format == OutputFormat::kJson) return list.add(history_json(entry));
-    const undo::Version& version = entry.version;
-    context.console.out << version.revision << "  " << (source_.url ? origin_text(entry) : "")
-                        << (entry.deleted ? "delete  " : "put  ")
-                        << cell_text(version.key, context.console)
-                        << (entry.deleted ? ""
-                                          : "  " + undo::value_cell(version.value, context.console))
-                        << "\n";
+    context.console.out << entry.version.revision << "  "
+                        << (source_.url ? origin_text(entry) : "");
+    print_change(entry, by_lines, context);
   };
   std::expected<void, Failure> shown;
   if (!source_.url) {
-    shown = undo::history_in_cluster(selection_, period_, context, print);
+    shown = undo::history_in_cluster(selection_, period_, by_lines, context, print);
   } else if (const auto source = backup::Source::open(source_, context)) {
     shown = undo::history_in_backup(*source, selection_, period_, context, print);
   } else {
@@ -123,6 +134,7 @@ class DiffVerb final : public Verb {
         .parsed("--rev", "A..B", "the two revisions; without B, the newest", undo::parse_period,
                 period_)
         .required();
+    undo::declare_by_lines(arguments, by_lines_);
     source_.declare(arguments, "URL", kPastUrlHelp);
   }
   Result<void> check(const GlobalOptions&) const override {
@@ -139,6 +151,7 @@ class DiffVerb final : public Verb {
 
   undo::Selection selection_;
   undo::Period period_;
+  bool by_lines_ = false;
   backup::SourceFlags source_;
 };
 
@@ -177,7 +190,7 @@ ExitCode DiffVerb::run(const Context& context) const {
       before, after, [&](const undo::Difference& difference) -> std::expected<void, Failure> {
         differs = true;
         context.options.format == OutputFormat::kJson ? list.add(difference.json())
-                                                      : difference.print(context);
+                                                      : difference.print(by_lines_, context);
         return {};
       });
   if (!compared) return report(compared.error(), context);

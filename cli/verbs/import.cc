@@ -203,7 +203,15 @@ ExitCode ImportVerb::run(const Context& context) const {
     keys.allow_compression();
   ProgressBar bar(context);
   bar.draw("import", 0, "reading");
-  const Result<void> read = read_sources(sources_, context.console.in, keys);
+  ImportSources sources = sources_;
+  sources.found_git = [&](const std::string& directory) {
+    bar.erase();
+    print_warning("the files of .git in " + directory +
+                      " become keys too. They have all earlier versions, and often a token, which "
+                      "you should then replace; 'anchorctl sync' leaves them out",
+                  context);
+  };
+  const Result<void> read = read_sources(sources, context.console.in, keys);
   bar.erase();
   if (!read)
     return report({ExitCode::kLocalFile, read.error().message, "nothing was imported"}, context);

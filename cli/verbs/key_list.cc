@@ -1,11 +1,43 @@
 #include "cli/verbs/key_list.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
+
 namespace anchor::cli {
 namespace {
+
+// Prints the keys and folders of a page in one order. A terminal also gets the folders' sizes.
+std::expected<void, Failure> print_level(const Json& page, const Context& context) {
+  std::vector<std::pair<std::string, std::uint64_t>> names;  // with the number of a folder's keys
+  for (const auto& [list, name] : {std::pair("kvs", "key"), std::pair("folders", "prefix")}) {
+    for (const Json& entry : list_in(page, list)) {
+      auto bytes = bytes_in(entry, name, "key_encoding");
+      if (!bytes) return std::unexpected(bytes.error());
+      names.emplace_back(*std::move(bytes), number_in(entry, "count"));
+    }
+  }
+  std::ranges::sort(names);
+  std::vector<std::vector<Cell>> rows;
+  for (const auto& [name, count] : names) {
+    if (context.options.format == OutputFormat::kRaw) {
+      write_data(name, context.console);
+      context.console.out << '\0';
+      continue;
+    }
+    const bool has_count = count > 0 && context.console.out_is_terminal;
+    rows.push_back({{cell_text(name, context.console)},
+                    {.text = has_count ? grouped(count) : "", .right = true},
+                    {!has_count   ? ""
+                     : count == 1 ? "key"
+                                  : "keys"}});
+  }
+  print_table(rows, context);
+  return {};
+}
 
 class ListPrinter {
  public:
@@ -17,6 +49,7 @@ class ListPrinter {
       print_json_page(page);
       return {};
     }
+    if (page.contains("folders")) return print_level(page, context_);
     if (context_.options.format == OutputFormat::kTable) return print_rows(page, context_);
     for (const Json& item : list_in(page, "kvs")) {
       const auto bytes = item.contains("value") ? bytes_in(item, "value", "encoding")
@@ -32,23 +65,26 @@ class ListPrinter {
   // Call after the last page.
   void end() {
     if (context_.options.format != OutputFormat::kJson) return;
-    out_ << "],\"count\":" << count_ << ",\"more\":" << (rest_.empty() ? "false" : "true");
+    out_ << "]";
+    if (!folders_.is_null()) write_json_text(",\"folders\":" + folders_.dump(), context_.console);
+    out_ << ",\"count\":" << count_ << ",\"more\":" << (rest_.empty() ? "false" : "true");
     write_json_text(rest_ + "}\n", context_.console);
   }
 
  private:
   void print_json_page(const Json& page) {
-    if (!begun_) {
+    if (!std::exchange(begun_, true)) {
       out_ << "{\"revision\":" << number_in(page, "revision") << ",\"kvs\":[";
       count_ = number_in(page, "count");
     }
     for (const Json& item : list_in(page, "kvs")) {
-      if (std::exchange(begun_, true)) out_ << ",";
+      if (std::exchange(has_keys_, true)) out_ << ",";
       write_json_text(item.dump(), context_.console);
     }
-    begun_ = true;
+    if (page.contains("folders") && folders_.is_null()) folders_ = Json::array();
+    for (const Json& folder : list_in(page, "folders")) folders_.push_back(folder);
     rest_.clear();
-    for (const char* name : {"next", "next_encoding"}) {
+    for (const char* name : {"next", "next_encoding", "cursor"}) {
       if (page.contains(name)) rest_ += ",\"" + std::string(name) + "\":" + page[name].dump();
     }
   }
@@ -57,6 +93,8 @@ class ListPrinter {
   std::ostream& out_;
   std::uint64_t printed_ = 0;
   bool begun_ = false;
+  bool has_keys_ = false;
+  Json folders_;  // null unless the list has folders, which follow all keys
   std::uint64_t count_ = 0;
   std::string rest_;  // fields of the last page that tell where the list continues
 };

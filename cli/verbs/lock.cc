@@ -44,19 +44,6 @@ Failure unguarded() {
           "the lock is not released: it expires after its --ttl"};
 }
 
-// Forwards a signal to the command, unless it comes from the terminal, which also sends it to the
-// command.
-void forward_signal(const signalfd_siginfo& signal, const GuardedCommand& command) {
-  static constexpr std::array kOfTerminals{SIGINT, SIGQUIT, SIGHUP, SIGTSTP, SIGCONT, SIGWINCH};
-  const int number = static_cast<int>(signal.ssi_signo);
-  const bool by_kernel = signal.ssi_code == SI_KERNEL;
-  if (!by_kernel || std::ranges::find(kOfTerminals, number) == kOfTerminals.end()) {
-    return command.signal(number);
-  }
-  // After Ctrl-Z, the shell waits until this process stops.
-  if (number == SIGTSTP) ::raise(SIGSTOP);
-}
-
 // Runs a command, and ends it if the lock is lost. Returns the command's exit code. `renewals` is
 // an eventfd that counts the keeper's attempts.
 std::expected<int, Failure> run_while_locked(const ChildOptions& options, LeaseKeeper& keeper,
@@ -72,10 +59,7 @@ std::expected<int, Failure> run_while_locked(const ChildOptions& options, LeaseK
   if (!renewed || !keeper.lasts())
     return std::unexpected(lost(keeper, "the command was not started"));
   const auto command = GuardedCommand::start(options, grace, keeper.lasts_until());
-  if (!command) {
-    return std::unexpected(Failure{ExitCode::kLocalFile, command.error().message,
-                                   "does it exist, and is it in PATH?"});
-  }
+  if (!command) return std::unexpected(cannot_run(command.error()));
   // The thread starts after the fork. Without it, the command ends when the lock expires.
   const auto started = keeper.start();
   std::array<pollfd, 3> events{{{.fd = command->descriptor(), .events = POLLIN, .revents = 0},
@@ -83,7 +67,7 @@ std::expected<int, Failure> run_while_locked(const ChildOptions& options, LeaseK
                                 {.fd = renewals.number(), .events = POLLIN, .revents = 0}}};
   while (events[0].revents == 0) {
     while (::poll(events.data(), events.size(), -1) < 0) ANCHOR_ASSERT(errno == EINTR);
-    if (events[1].revents != 0) forward_signal(signals.next(), *command);
+    if (events[1].revents != 0) command->forward(signals.next());
     if (eventfd_t count = 0; ::eventfd_read(renewals.number(), &count) == 0) {
       command->run_until(keeper.lasts_until());
     }

@@ -111,22 +111,33 @@ class ListVerb final : public Verb {
     return {"ls", "list keys",
             "anchorctl ls                               all keys, one per line\n"
             "anchorctl ls config/                       the keys with this prefix\n"
+            "anchorctl ls config/ --folders             one level: its keys, and its folders\n"
             "anchorctl ls config/ -o raw | xargs -0 ... ends each key with a zero byte"};
   }
   void declare(Arguments& arguments) override {
     arguments.text("prefix", "PREFIX", "the prefix of the keys (default: all keys)", prefix_);
+    arguments.flag(
+        "-d,--folders",
+        "list the folders below PREFIX in place of their keys, as far as you may read them",
+        folders_);
     declare_limit(arguments, limit_);
     declare_read_options(arguments, read_);
   }
   Result<void> check(const GlobalOptions&) const override { return check_read_options(read_); }
   ExitCode run(const Context& context) const override {
-    const auto printed =
-        print_list({.prefix = prefix_, .keys_only = true, .limit = limit_, .read = read_}, context);
-    return printed ? ExitCode::kOk : report(printed.error(), context);
+    const auto printed = print_list(
+        {.prefix = prefix_, .keys_only = true, .folders = folders_, .limit = limit_, .read = read_},
+        context);
+    if (printed) return ExitCode::kOk;
+    Failure failed = printed.error();
+    if (folders_ && failed.server_code == "bad_parameter")
+      failed.hint = "servers up to version 0.4.0 list no folders; 'anchorctl du' shows the largest";
+    return report(failed, context);
   }
 
  private:
   std::string prefix_;
+  bool folders_ = false;
   std::optional<std::uint64_t> limit_;
   ReadOptions read_;
 };

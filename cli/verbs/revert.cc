@@ -2,8 +2,9 @@
 #include <utility>
 
 #include "cli/backup/backup_source.h"
-#include "cli/command/input.h"
+#include "cli/config/source_folder.h"
 #include "cli/undo/revert_plan.h"
+#include "cli/undo/value_display.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "core/raft/types/successor.h"
@@ -56,7 +57,10 @@ class RevertVerb final : public Verb {
         .required();
     arguments.flag("--exact", "only the key that equals PREFIX", exact_);
     arguments.flag("--delete", "also delete the keys that did not exist then", deletes_);
+    excluded_.declare(arguments,
+                      "leave the keys alone whose rest after PREFIX matches, as for sync");
     arguments.flag("--dry-run", "only show the changes", dry_run_);
+    undo::declare_by_lines(arguments, by_lines_);
     arguments.flag("-y,--yes", "do not ask; needed without a terminal", yes_);
     source_.declare(arguments, "URL",
                     "take the values from this backup; the revision may then be a time");
@@ -71,13 +75,14 @@ class RevertVerb final : public Verb {
   std::expected<PastKeys, Failure> past_keys(const Context& context) const;
   // Makes the plan, and shows it. In JSON, that is the whole standard output.
   std::expected<undo::RevertPlan, Failure> show_plan(const Context& context) const;
-  std::expected<void, Failure> confirm(const undo::RevertPlan& plan, const Context& context) const;
 
   std::string prefix_;
   backup::Point to_;
+  config::Exclusions excluded_;
   bool exact_ = false;
   bool deletes_ = false;
   bool dry_run_ = false;
+  bool by_lines_ = false;
   bool yes_ = false;
   backup::SourceFlags source_;
 };
@@ -121,6 +126,9 @@ std::expected<undo::RevertPlan, Failure> RevertVerb::show_plan(const Context& co
       "changes");
   std::map<Skip, std::pair<std::uint64_t, std::string>> skipped;  // the count, and the first key
   const auto take = [&](const undo::Difference& difference) -> std::expected<void, Failure> {
+    std::string_view rest = std::string_view(difference.key()).substr(prefix_.size());
+    if (rest.starts_with('/') && !prefix_.ends_with('/')) rest.remove_prefix(1);
+    if (excluded_.match(rest)) return {};
     const auto skip = plan.add(difference);
     if (!skip) return std::unexpected(skip.error());
     if (*skip != Skip::kNone) ++skipped.try_emplace(*skip, 0, difference.key()).first->second.first;
@@ -129,7 +137,7 @@ std::expected<undo::RevertPlan, Failure> RevertVerb::show_plan(const Context& co
       if (*skip != Skip::kNone) json["skipped"] = skip_text(*skip).name;
       list.add(json);
     } else if (*skip == Skip::kNone) {
-      difference.print(context);
+      difference.print(by_lines_, context);
     }
     return {};
   };
@@ -146,37 +154,20 @@ std::expected<undo::RevertPlan, Failure> RevertVerb::show_plan(const Context& co
   return plan;
 }
 
-std::expected<void, Failure> RevertVerb::confirm(const undo::RevertPlan& plan,
-                                                 const Context& context) const {
-  if (yes_) return {};
-  if (!asks_first(context.console)) {
-    return std::unexpected(Failure{ExitCode::kUsage, "nothing was written",
-                                   "without a terminal, add --yes to make these changes"});
-  }
-  const std::string keys =
-      plan.size() == 1 ? "this key" : "these " + grouped(plan.size()) + " keys";
-  const char* place = context.console.out_is_terminal ? "" : ", as standard output has shown";
-  if (confirmed("change " + keys + place + "?", context.console)) return {};
-  return std::unexpected(Failure{.cause = "nothing was written"});
-}
-
 ExitCode RevertVerb::run(const Context& context) const {
   auto shown = show_plan(context);
   if (!shown) return report(shown.error(), context);
-  undo::RevertPlan& plan = *shown;
+  undo::WritePlan& plan = shown->writes();
   if (plan.size() == 0) {
     print_note("there is nothing to write for " + std::string(exact_ ? "the key " : "the prefix ") +
                    in_quotes(prefix_),
                context);
     return ExitCode::kOk;
   }
-  if (plan.transactions() > 1) {
-    print_warning("the change is too large to be atomic: it takes " + grouped(plan.transactions()) +
-                      " transactions, and clients can see the states between them",
-                  context);
-  }
+  if (plan.transactions() > 1) print_warning(plan.describe_steps(), context);
   if (dry_run_) return ExitCode::kOk;
-  if (const auto agreed = confirm(plan, context); !agreed) return report(agreed.error(), context);
+  if (const auto agreed = plan.confirm(yes_, context.console); !agreed)
+    return report(agreed.error(), context);
   const auto revision = plan.apply();
   if (!revision) return report(revision.error(), context);
   print_note("reverted " + grouped(plan.size()) + (plan.size() == 1 ? " key" : " keys") +

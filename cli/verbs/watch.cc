@@ -68,10 +68,7 @@ class WatchOutput {
               {"ANCHOR_EVENT_REVISION", std::to_string(number_in(change, "mod_revision"))}}),
          .input = std::move(input)},
         kGrace);
-    if (!child) {
-      return std::unexpected(Failure{ExitCode::kLocalFile, child.error().message,
-                                     "does it exist, and is it in PATH?"});
-    }
+    if (!child) return std::unexpected(cannot_run(child.error()));
     const int code = child->wait().value_or(128 + SIGKILL);
     if (code != 0) {
       print_note("the command ended with exit code " + std::to_string(code), context_);
@@ -92,7 +89,8 @@ class WatchVerb final : public Verb {
             "anchorctl watch config/ --prefix -o json   a JSON object per line\n"
             "anchorctl watch config/ --prefix --rev 7   from revision 7 on\n"
             "anchorctl watch ready --count 1            until the next change\n"
-            "anchorctl watch app.conf -- sh -c 'cat > app.conf; systemctl reload app'"};
+            "anchorctl watch jobs/ --prefix -- sh -c 'logger \"$ANCHOR_EVENT_KEY has changed\"'\n"
+            "anchorctl mirror app/ /etc/app -- systemctl reload app    keeps files up to date"};
   }
   void declare(Arguments& arguments) override {
     arguments.text("key", "KEY", "the key; with --prefix, the prefix of the keys", key_).required();

@@ -116,8 +116,6 @@ class PutVerb final : public Verb {
 
   std::expected<std::string, Failure> read_value(const Context& context) const;
   Reply keep_lease(std::string_view value, const Context& context) const;
-  Reply replace_lease(Client& client, std::string_view value, const WriteOptions& options,
-                      std::uint64_t lease) const;
 
   std::string key_;
   // If both are absent, the value is read from standard input.
@@ -159,30 +157,12 @@ PutVerb::Reply PutVerb::keep_lease(std::string_view value, const Context& contex
     if (!revision || !lease) return std::unexpected(foreign_reply("revision and lease"));
     WriteOptions options = options_;
     options.if_revision = options_.if_revision.value_or(*revision);
-    auto reply = put_key(context.client, key_, value, options,
-                         {.id = *lease == 0 ? std::nullopt : std::optional(*lease)});
-    if (!reply && reply.error().code == ExitCode::kNotFound) {
-      reply = replace_lease(context.client, value, options, *lease);
-      if (reply) {
-        const std::uint64_t replacement = number_header(*reply, "Anchor-Lease").value_or(0);
-        print_note("lease " + std::to_string(replacement) + " replaces lease " +
-                       std::to_string(*lease) + ", and expires at the same time",
-                   context);
-      }
-    }
+    auto reply = put_with_same_lease(context.client, key_, value, options, *lease);
+    const std::uint64_t kept = reply ? number_header(*reply, "Anchor-Lease").value_or(0) : *lease;
+    if (kept != *lease) print_note(describe_new_lease(*lease, kept), context);
     const bool changed = !reply && reply.error().code == ExitCode::kConditionFailed;
     if (!changed || options_.if_revision || std::chrono::steady_clock::now() > end) return reply;
   }
-}
-
-// Servers do not accept another write with a lease that --ttl has created. So the key gets a new
-// lease that expires at the same time.
-PutVerb::Reply PutVerb::replace_lease(Client& client, std::string_view value,
-                                      const WriteOptions& options, std::uint64_t lease) const {
-  const auto left = ask_json(client, {.target = "/lease/" + std::to_string(lease)});
-  if (!left) return std::unexpected(left.error());
-  const Duration ttl = std::chrono::milliseconds(number_in(*left, "remaining_ms"));
-  return put_key(client, key_, value, options, {.ttl = std::max(ttl, kv::kLeaseTtlLeast)});
 }
 
 ExitCode PutVerb::run(const Context& context) const {

@@ -78,8 +78,17 @@ TEST(Completion, AsksTheClusterForKeysUpToTheNextSlash) {
                          R"({"key":"a\u0007"},{"key":"/w==","key_encoding":"base64"}],)"
                          R"("count":5,"more":false})"));
   EXPECT_EQ(candidates({"--endpoints", node.endpoint(), "get", "a/"}), (Words{"a/b/", "a/c"}));
-  EXPECT_EQ(node.requests(), Words{"GET /kv/?prefix=a%2F&keys=true&consistency=stale&limit=1000"});
+  EXPECT_EQ(node.requests(),
+            Words{"GET /kv/?prefix=a%2F&keys=true&consistency=stale&limit=1000&folders=true"});
   EXPECT_EQ(candidates({"--endpoints", node.endpoint(), "get", "a/c", "a/b"}), Words{"a/b/"});
+}
+
+TEST(Completion, AsksReleasedServerWithoutFolders) {
+  FakeNode node([](const io::HttpRequest& request) {
+    return request.target.contains("folders") ? response(400, "bad_parameter: unknown")
+                                              : response(200, R"({"kvs":[{"key":"a/b/1"}]})");
+  });
+  EXPECT_EQ(candidates({"--endpoints", node.endpoint(), "get", "a/"}), Words{"a/b/"});
 }
 
 TEST(Completion, OffersNoKeysWithoutCompleteAnswer) {

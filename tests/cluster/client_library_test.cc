@@ -263,6 +263,54 @@ TEST_F(ClientLibrary, WatchEndsWithExceptionOrCompaction) {
   EXPECT_EQ(code(db.watch("a", {.from = 2}, take_all)), kCompacted);
 }
 
+// Returns the first state with this value of "a/1", and checks that "a/2" always has the same.
+std::shared_ptr<const ViewState> await_value(const View& view, const std::string& value) {
+  auto state = view.state();
+  while (true) {
+    EXPECT_EQ(state->find("a/1")->value, state->find("a/2")->value);
+    if (state->find("a/1")->value == value) return state;
+    state = ok(view.next(*state));
+  }
+}
+
+TEST_F(ClientLibrary, ViewShowsWholeRevisionsWhileLeaderIsKilled) {
+  const Client db = start(3);
+  const auto write = [&](const std::string& value) {
+    ok(db.commit({.success = {Put{"a/1", value}, Put{"b", value}, Put{"a/2", value}}}));
+  };
+  write("first");
+  ok(db.put("a/gone", ""));
+  const View view = ok(db.view("a/"));
+  const auto first = view.state();
+  auto last = std::async(std::launch::async, [&] { return await_value(view, "last"); });
+  for (int i = 0; i < 40; ++i) {
+    write(std::to_string(i));
+    if (i == 20) servers_->leader().kill();
+  }
+  ok(db.erase("a/gone"));
+  write("last");
+  EXPECT_EQ(last.get()->items.size(), 2U);
+  EXPECT_EQ(first->items.size(), 3U);
+  EXPECT_EQ(first->find("a/1")->value, "first");
+}
+
+TEST_F(ClientLibrary, ViewKeepsItsStateDuringOutage) {
+  const Client db = start();
+  ok(db.put("a/1", "kept"));
+  const View view = ok(db.view("a/"));
+  const auto known = view.state();
+  node().kill();
+  ASSERT_TRUE(eventually([&] { return view.problem().has_value(); }));
+  EXPECT_EQ(view.state()->find("a/1")->value, "kept");
+  EXPECT_EQ(code(db.view("a/")), kUnavailable);
+  std::stop_source stop;
+  stop.request_stop();
+  EXPECT_EQ(code(view.next(*known, stop.get_token())), kStopped);
+  ASSERT_TRUE(servers_->start());
+  ASSERT_TRUE(eventually([&] { return !view.problem(); }));
+  EXPECT_EQ(view.state()->generation, known->generation);
+}
+
 TEST_F(ClientLibrary, KeepsLeaseAliveThroughOutage) {
   const Client db = start();
   const LeaseId lease = ok(db.grant_lease(3s));

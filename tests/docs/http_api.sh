@@ -7,7 +7,8 @@
 # A command begins with "$ " and continues in lines that begin with "> ". The lines after it, up to
 # the next command or the end of the block, are its expected output on stdout, without carriage
 # returns and without newlines at the end. "..." stands for any text, also over several lines. The
-# ports 8001 and 9001 are replaced by those of the test's server.
+# ports 8001 and 9001 are replaced by those of the test's server, and 127.0.0.1:8080 by an address
+# that belongs to the test.
 set -euo pipefail
 export LC_ALL=C
 
@@ -78,7 +79,8 @@ while IFS= read -r line || [[ -n $line ]]; do
     echo "$name:$number: this line is output, but no command precedes it"
     exit 1
   fi
-done < <(sed -e "s/:8001/:${http#*:}/g" -e "s/:9001/:${peer#*:}/g" "$document")
+done < <(sed -e "s/:8001/:${http#*:}/g" -e "s/:9001/:${peer#*:}/g" \
+  -e "s/127.0.0.1:8080/$network.80:8080/g" "$document")
 flush
 
 written_count=$(grep -c '^\$ ' "$document" || true)

@@ -78,7 +78,7 @@ func (c tlsCluster) startServers(servers ...*server) {
 		c.startServer(s, "--listen-client-urls", url, "--advertise-client-urls", url)
 	}
 	for _, s := range servers {
-		await("a server's start", 100*time.Millisecond, startLimit, func() bool {
+		await("a server's start", 100*time.Millisecond, 4*startLimit, func() bool {
 			read := &pb.RangeRequest{Key: []byte("a")}
 			return c.call(s, "KV/Range", read, &ignoredAnswer{}) == nil
 		})

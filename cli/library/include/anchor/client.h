@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <stop_token>
@@ -30,7 +31,7 @@ enum class ErrorCode : std::uint8_t {
   kCompacted,        // the revision is older than the history
   kDenied,           // missing or wrong credentials, or a missing right
   kInvalidArgument,
-  kStopped,  // the stop token has ended the wait for a lock
+  kStopped,  // the stop token has ended the wait for a lock, or for a change of a view
   kOther,    // for example, the quota is reached
 };
 
@@ -188,6 +189,49 @@ struct Change {
   std::optional<KeyValue> previous{};
 };
 
+// --- Views ---------------------------------------------------------------------------------------
+
+// The keys with a prefix at one revision. A state never changes.
+struct ViewState {
+  Revision revision = 0;
+  // Grows with each change of the items. Unlike the revision, it never falls after a restore.
+  std::uint64_t generation = 0;
+  std::map<std::string, std::shared_ptr<const KeyValue>, std::less<>> items{};  // by key
+
+  // Returns null if the key does not exist.
+  const KeyValue* find(std::string_view key) const {
+    const auto found = items.find(key);
+    return found == items.end() ? nullptr : found->second.get();
+  }
+};
+
+// A copy of the keys with a prefix, which a thread of its own keeps current through elections,
+// compactions and restores. While the cluster is away, the last state stays. All functions are
+// thread-safe. Copies share the thread, which ends with the last of them.
+class View {
+ public:
+  // There is no move, so that no view is ever empty.
+  View(const View&) = default;
+  View& operator=(const View&) = default;
+  ~View() = default;
+
+  // Returns the newest state, without a request. It never has a part of a transaction.
+  std::shared_ptr<const ViewState> state() const;
+  // Waits for a change after `known`, and returns the newest state. Fails only with kStopped, or
+  // with kDenied if the user may no longer read the keys; the view does not change after that.
+  Result<std::shared_ptr<const ViewState>> next(const ViewState& known,
+                                                const std::stop_token& stop = {}) const;
+  // Returns why the keys cannot be read at present; nullopt if no such problem is known.
+  std::optional<Error> problem() const;
+
+ private:
+  friend class Client;
+  struct State;
+  explicit View(std::shared_ptr<const State> state);
+
+  std::shared_ptr<const State> state_;
+};
+
 // --- Leases and locks ----------------------------------------------------------------------------
 
 // Renews a lease on a thread of its own, also through outages, until the lease ends or this object
@@ -246,7 +290,7 @@ class Lock {
 // takes effect at most once, however often it is retried.
 //
 // All functions block, and are thread-safe: concurrent calls use separate connections. Copies share
-// their connections. A KeepAlive or Lock may outlive its client.
+// their connections. A View, KeepAlive or Lock may outlive its client.
 class Client {
  public:
   // Checks the options. Connections are opened when they are needed.
@@ -275,6 +319,9 @@ class Client {
   // waits through outages. `take` may use this client; its exceptions reach the caller.
   Result<void> watch(std::string_view key, const WatchOptions& options,
                      const std::function<bool(const Change&)>& take) const;
+
+  // Reads the keys with this prefix, and then keeps them current.
+  [[nodiscard]] Result<View> view(std::string_view prefix) const;
 
   // A TTL is from 1 second to 366 days.
   Result<LeaseId> grant_lease(Milliseconds ttl) const;

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <map>
+#include <set>
+#include <stop_token>
+#include <string>
+#include <thread>
+
+#include "cli/http/client.h"
+#include "cli/process/mailbox.h"
+
+namespace anchor::cli::config {
+
+// Keeps keys for as long as this object lives, with a lease that a thread renews. If the lease has
+// expired during an outage, or someone has deleted a key, the thread writes the key again. It
+// leaves a key alone while that belongs to another process.
+class Registration {
+ public:
+  // `keys` has the values. Warnings go to the mailbox, which must outlive this object.
+  Registration(ClientOptions client, std::map<std::string, std::string> keys, Duration ttl,
+               Mailbox& warnings);
+  // Deletes the keys. If that fails, they expire.
+  ~Registration();
+  Registration(const Registration&) = delete;
+  Registration& operator=(const Registration&) = delete;
+
+  // Writes the keys, with a client that has the user's whole timeout. Replaces those of an earlier
+  // process, but no key without a lease.
+  std::expected<void, Failure> begin(Client& client);
+  // Starts the thread. Requires: begin() has succeeded.
+  std::expected<void, Failure> start();
+
+ private:
+  std::expected<void, Failure> grant(Client& client, const std::stop_token& stop);
+  std::expected<void, Failure> take_over(Client& client, const std::string& key,
+                                         const std::string& value) const;
+  std::expected<void, Failure> renew(const std::stop_token& stop);
+  void run(const std::stop_token& stop);
+
+  Client client_;  // used only by the thread while it runs
+  const std::map<std::string, std::string> keys_;
+  const Duration ttl_;
+  Mailbox& warnings_;
+  std::uint64_t lease_ = 0;
+  std::set<std::string> foreign_;  // the keys that another process has written
+  std::jthread thread_;
+};
+
+}  // namespace anchor::cli::config

@@ -1,0 +1,280 @@
+#include <poll.h>
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "cli/command/connection_options.h"
+#include "cli/config/key_names.h"
+#include "cli/config/registration.h"
+#include "cli/process/guarded_command.h"
+#include "cli/process/signal_queue.h"
+#include "cli/verbs/verbs.h"
+#include "core/base/text.h"
+#include "core/kv/commands/transaction.h"
+#include "core/kv/types/limits.h"
+#include "core/replica/locks/locks.h"
+
+namespace anchor::cli {
+namespace {
+
+struct ServiceOptions {
+  std::vector<std::string> command;
+  config::VariableRules variables;  // without a key_prefix, there are no settings
+  std::map<std::string, std::string> registered;
+  Duration ttl = 10s;
+  Duration settle_time = config::kUsualSettleTime;
+  Duration grace = 10s;
+  bool restarts = false;
+  bool passes_credentials = false;
+};
+
+// Runs a command with its settings and its registration. Once the command runs, nothing that
+// happens to the cluster ends it.
+class Service {
+ public:
+  // The options and the context must outlive this object.
+  Service(const ServiceOptions& options, const Context& context)
+      : options_(options), context_(context) {}
+
+  // Returns the exit code of the command.
+  std::expected<int, Failure> run() {
+    if (const auto prepared = prepare(); !prepared) return std::unexpected(prepared.error());
+    const SignalQueue signals(forwarded_signals());
+    for (bool is_first = true;; is_first = false) {
+      const auto command = start_command();
+      if (!command) return std::unexpected(cannot_run(command.error()));
+      if (is_first) start_threads();
+      supervise(*command, signals);
+      const auto code = command->wait();
+      if (!code) {
+        return std::unexpected(Failure{
+            .cause = "the process that guards the command was killed; the command may still run"});
+      }
+      if (!command->ran_out_of_time()) return *code;
+      while (const auto signal = signals.try_next()) {
+        if (asks_to_end(*signal)) ending_signal_ = signal;
+      }
+      if (ending_signal_) return 128 + *ending_signal_;
+    }
+  }
+
+ private:
+  std::expected<void, Failure> prepare() {
+    if (!options_.variables.key_prefix.empty()) {
+      const auto state =
+          keys_.emplace(options_.variables.key_prefix, options_.settle_time, context_).load();
+      if (!state) return std::unexpected(state.error());
+      auto settings = settings_in(*keys_, **state);
+      if (!settings) return std::unexpected(settings.error());
+      settings_ = *std::move(settings);
+      if (!options_.restarts) keys_.reset();
+    }
+    if (options_.registered.empty()) return {};
+    return registration_
+        .emplace(client_options(context_.options, context_.console), options_.registered,
+                 options_.ttl, warnings_)
+        .begin(context_.client);
+  }
+
+  std::expected<config::Settings, Failure> settings_in(config::FollowedPrefix& keys,
+                                                       const ViewState& state) const {
+    std::vector<config::UnusedKey> unused;
+    auto settings = config::settings_of(state, options_.variables, unused);
+    keys.warn_of(unused);
+    return settings;
+  }
+
+  Result<GuardedCommand> start_command() {
+    is_restarting_ = false;
+    context_.console.out.flush();
+    return GuardedCommand::start(
+        child_options(options_.command, {settings_.begin(), settings_.end()},
+                      options_.passes_credentials, context_.options),
+        options_.grace);
+  }
+
+  // The threads inherit the blocked signals.
+  void start_threads() {
+    using Started = std::expected<void, Failure>;
+    for (const Started& started :
+         {keys_ ? keys_->start() : Started(), registration_ ? registration_->start() : Started()}) {
+      if (!started) print_warning(started.error().cause, context_);
+    }
+  }
+
+  // Returns when the command has ended.
+  void supervise(const GuardedCommand& command, const SignalQueue& signals) {
+    while (true) {
+      std::array<pollfd, 4> events{
+          {{.fd = command.descriptor(), .events = POLLIN, .revents = 0},
+           {.fd = signals.descriptor(), .events = POLLIN, .revents = 0},
+           {.fd = warnings_.descriptor(), .events = POLLIN, .revents = 0},
+           {.fd = keys_ ? keys_->descriptor() : -1, .events = POLLIN, .revents = 0}}};
+      ::poll(events.data(), events.size(), keys_ ? keys_->timeout_ms() : -1);
+      if (events[1].revents != 0) {
+        const signalfd_siginfo signal = signals.next();
+        const auto number = static_cast<int>(signal.ssi_signo);
+        // Some programs use SIGINT and SIGQUIT for other purposes.
+        if (number == SIGTERM || (is_restarting_ && asks_to_end(number))) ending_signal_ = number;
+        command.forward(signal);
+      }
+      for (const std::string& warning : warnings_.take()) print_warning(warning, context_);
+      if (events[0].revents != 0) return;
+      if (!take_changes() || ending_signal_ || std::exchange(is_restarting_, true)) continue;
+      command.run_until(BootClock::now() + options_.grace);
+    }
+  }
+
+  // Returns whether the settings have changed.
+  bool take_changes() {
+    if (!keys_) return false;
+    const auto state = keys_->take();
+    if (!state) {
+      print_warning(state.error().cause + "; the command continues, without restarts", context_);
+      keys_.reset();
+      return false;
+    }
+    if (!*state) return false;
+    auto settings = settings_in(*keys_, **state);
+    const std::string trouble = settings ? "" : settings.error().cause;
+    if (std::exchange(trouble_, trouble) != trouble && !settings)
+      print_warning(trouble + "; the command keeps its settings", context_);
+    if (!settings || *settings == settings_ || ending_signal_) return false;
+    settings_ = *std::move(settings);
+    print_note("restarting the command with the settings of revision " +
+                   std::to_string((*state)->revision),
+               context_);
+    return true;
+  }
+
+  const ServiceOptions& options_;
+  const Context& context_;
+  Mailbox warnings_;
+  std::optional<config::FollowedPrefix> keys_;
+  std::optional<config::Registration> registration_;
+  config::Settings settings_;
+  std::string trouble_;  // the last one that was reported
+  bool is_restarting_ = false;
+  // The user has asked the command to end, so it is not started again.
+  std::optional<int> ending_signal_;
+};
+
+class RunVerb final : public Verb {
+ public:
+  VerbHelp help() const override {
+    return {"run", "run a command with keys as variables, or register it while it runs",
+            "anchorctl run --env shop/ -- ./server      the key shop/db/host is SHOP_DB_HOST\n"
+            "anchorctl run --env shop/ --restart -- ./server    restarts it after changes\n"
+            "anchorctl run --env shop/ --var PGHOST=db/host -- psql\n"
+            "anchorctl run --register services/web/$HOSTNAME=10.0.0.7:80 -- ./server"};
+  }
+  void declare(Arguments& arguments) override {
+    arguments
+        .words("command", "-- COMMAND",
+               "the command to run. It gets the signals that anchorctl gets, and anchorctl exits "
+               "with its exit code",
+               options_.command)
+        .required();
+    arguments.parsed("--env", "PREFIX", "make variables of the keys under PREFIX/",
+                     config::parse_folder_prefix, options_.variables.key_prefix);
+    arguments.text("--var-prefix", "NAME",
+                   "begin the variables' names with NAME_ (default: PREFIX in upper case)",
+                   name_prefix_);
+    arguments.texts("--var", "NAME[=KEY]",
+                    "set NAME to the key PREFIX/KEY; repeatable. Other keys then need --var-prefix",
+                    named_);
+    arguments.flag("--restart", "restart the command when its variables change", options_.restarts);
+    config::declare_settle_time(arguments, options_.settle_time);
+    arguments.duration("--grace", "the time between SIGTERM and SIGKILL (default 10s)",
+                       {.most = std::chrono::hours(1)}, options_.grace);
+    arguments.flag("--allow-empty", "run the command even if PREFIX has no keys",
+                   options_.variables.allows_empty);
+    arguments.texts("--register", "KEY=VALUE",
+                    "keep this key for as long as the command runs; repeatable", registered_);
+    arguments.duration("--ttl", "time until the key expires if this machine fails (default 10s)",
+                       {.least = kv::kLeaseTtlLeast}, options_.ttl);
+    arguments.flag("--pass-credentials", kPassCredentialsHelp, options_.passes_credentials);
+  }
+  Result<void> check(const GlobalOptions&) const override {
+    const auto options = service_options();
+    return options ? Result<void>() : std::unexpected(options.error());
+  }
+  ExitCode run(const Context& context) const override {
+    const ServiceOptions options = service_options().value_or(options_);
+    const auto code = Service(options, context).run();
+    return code ? static_cast<ExitCode>(*code) : report(code.error(), context);
+  }
+
+ private:
+  Result<ServiceOptions> service_options() const;
+  Result<void> add_names(config::VariableRules& rules) const;
+
+  ServiceOptions options_;
+  std::optional<std::string> name_prefix_;
+  std::vector<std::string> named_;
+  std::vector<std::string> registered_;
+};
+
+Result<void> RunVerb::add_names(config::VariableRules& rules) const {
+  for (const std::string& text : named_) {
+    const std::size_t equals = text.find('=');
+    const std::string name = text.substr(0, equals);
+    const std::string key = equals == std::string::npos ? name : text.substr(equals + 1);
+    if (!config::is_variable_name(name) || key.empty())
+      return failure("--var: " + in_quotes(text) + " is not NAME or NAME=KEY");
+    if (!rules.named.emplace(name, key).second)
+      return failure("--var: " + name + " is given twice");
+  }
+  if (!name_prefix_ && !named_.empty()) return {};
+  const std::string_view path = rules.key_prefix;
+  rules.name_prefix = name_prefix_.value_or(
+      config::variable_part(path.substr(std::min(path.find_first_not_of('/'), path.size())))
+          .value_or(""));
+  if (!config::is_variable_name(rules.name_prefix)) {
+    return failure(in_quotes(name_prefix_.value_or(rules.key_prefix)) +
+                   " cannot begin the name of a variable; give --var-prefix a name such as APP");
+  }
+  if (!rules.name_prefix.ends_with('_')) rules.name_prefix += '_';
+  // Keys would choose the servers and the credentials of an anchorctl that the command runs.
+  if (!name_prefix_ && rules.name_prefix.starts_with("ANCHOR_"))
+    return failure("variables that begin with ANCHOR_ are anchor's own; give --var-prefix");
+  return {};
+}
+
+Result<ServiceOptions> RunVerb::service_options() const {
+  ServiceOptions options = options_;
+  for (const std::string& text : registered_) {
+    const std::size_t equals = text.find('=');
+    const std::string key = text.substr(0, equals);
+    if (equals == std::string::npos || !kv::valid_key(key))
+      return failure("--register: " + in_quotes(text) + " is not KEY=VALUE");
+    if (Locks::name_of(key)) return failure("--register: " + in_quotes(key) + " is a lock's key");
+    if (options.restarts && !options.variables.key_prefix.empty() &&
+        key.starts_with(options.variables.key_prefix))
+      return failure("--register: " + in_quotes(key) +
+                     " is below --env, so it would cause restarts");
+    options.registered[key] = text.substr(equals + 1);
+  }
+  if (options.registered.size() > kv::kTransactionOperations)
+    return failure("--register takes at most 128 keys");
+  if (!options.variables.key_prefix.empty()) {
+    if (const auto named = add_names(options.variables); !named)
+      return std::unexpected(named.error());
+  } else if (name_prefix_ || !named_.empty() || options.restarts) {
+    return failure("--var, --var-prefix and --restart require --env PREFIX");
+  } else if (registered_.empty()) {
+    return failure("give --env PREFIX, --register KEY=VALUE, or both");
+  }
+  return options;
+}
+
+}  // namespace
+
+Verbs run_verbs() {
+  return make_verbs<RunVerb>();
+}
+
+}  // namespace anchor::cli
