@@ -499,15 +499,20 @@ void HttpService::answer(const AccessRequest& request, io::HttpTicket ticket) {
   };
   if (const auto error = takes_no_requests()) return fail(*error);
   if (const auto error = check_names(request, node_->store())) return fail(*error);
-  if (request.needs_secure_peers && !node_->access().enabled()) {
-    const std::vector<raft::ServerId> insecure = node_->peers().insecure_members();
-    if (!insecure.empty()) return fail(insecure_peers(insecure));
-  }
   const auto propose = [this, request, ticket, fail,
                         by = caller_](const Result<std::string>& password_hash) {
     if (!password_hash) return fail(passwords_busy());
     member_->calls.take(with_secrets(request, *password_hash), ticket, by);
   };
+  if (request.needs_secure_peers) {
+    const auto enable = [this, fail, propose](bool /*caught_up*/) {
+      const std::vector<raft::ServerId> insecure = node_->peers().insecure_members();
+      insecure.empty() || node_->access().enabled() ? propose("") : fail(insecure_peers(insecure));
+    };
+    // A follower may not have applied yet that access control was just switched off.
+    const bool may_lag = node_->access().enabled() && !node_->raft().is_leader();
+    return may_lag ? node_->catch_up(enable) : enable(true);
+  }
   if (!request.password) return propose("");
   const auto setter = request.command.is_of_own_credential() ? Passwords::Setter::kOwner
                                                              : Passwords::Setter::kAdministrator;
