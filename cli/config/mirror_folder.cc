@@ -136,7 +136,8 @@ Result<MirrorFolder> MirrorFolder::open(const std::string& path, mode_t mode) {
     return std::unexpected(expanded.error());
   std::filesystem::path made;
   for (const std::filesystem::path& name : std::filesystem::path(path)) {
-    if (!make_folder(AT_FDCWD, (made /= name).c_str(), folder_mode_of(mode)))
+    made /= name;
+    if (!make_folder(AT_FDCWD, made.c_str(), folder_mode_of(mode)))
       return failed_at("create", made);
   }
   auto top = io::File::open(path, O_RDONLY | O_DIRECTORY);

@@ -20,9 +20,10 @@
 namespace anchor::cli {
 namespace {
 
-std::string variable_or(const Environment& environment, const char* name, std::string other) {
+std::string variable_or(const Environment& environment, const char* name,
+                        const std::string& other) {
   const auto found = environment.find(name);
-  return found == environment.end() || found->second.empty() ? std::move(other) : found->second;
+  return found == environment.end() || found->second.empty() ? other : found->second;
 }
 
 // Returns why the text is not JSON; nullopt if it is.

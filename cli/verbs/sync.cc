@@ -63,8 +63,8 @@ class SyncVerb final : public Verb {
         .parsed("prefix", "PREFIX", "the file DIR/a/b is the key PREFIX/a/b",
                 config::parse_folder_prefix, prefix_)
         .required();
-    excluded_.declare(arguments,
-                      "leave these files and keys alone, such as '*.md' or 'docs/old'; repeatable");
+    excluded_.declare(
+        arguments, "leave these files and keys alone, such as '*.md' or 'notes/old'; repeatable");
     arguments.flag("--check", "write nothing, and exit with 4 if the keys differ", only_checks_);
     arguments.flag("-y,--yes", "do not ask; needed without a terminal", yes_).excludes("--check");
     arguments.flag("--show-values", "show values also with --yes, or without a terminal",

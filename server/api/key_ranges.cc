@@ -191,7 +191,7 @@ std::optional<ApiError> RangeParameters::error() const {
 }
 
 kv::KeyRange RangeParameters::range() const {
-  const kv::KeyRange range = kv::KeyRange::of_bounds(prefix_, start_, end_);
+  kv::KeyRange range = kv::KeyRange::of_bounds(prefix_, start_, end_);
   if (!cursor_) return range;
   const std::string next = cursor_->substr(1);
   return range.within(page_.reverse ? kv::KeyRange{.end = next} : kv::KeyRange{.start = next});

@@ -30,7 +30,8 @@ class Edit(ConfigCase):
         self.edit("app/..", 'echo new >"$1"')
         self.edit("app/lines", 'printf "1\\n2\\n" >"$1"')
         self.assertEqual(
-            self.values(), {"port": b"81", "a b.yaml": b"a: 1\nb: 2\n", "..": b"new", "lines": b"1\n2\n"}
+            self.values(),
+            {"port": b"81", "a b.yaml": b"a: 1\nb: 2\n", "..": b"new", "lines": b"1\n2\n"},
         )
         self.assertIn("unchanged", self.edit("app/port", 'echo >>"$1"').error)
         self.assertEqual((self.revision(), self.drafts()), (7, []))
@@ -50,7 +51,7 @@ class Edit(ConfigCase):
 
     def test_asks_before_it_breaks_json_or_empties_a_value(self):
         self.put("app/a", '{"a": 1}')
-        self.assertIn("line 2", self.edit("app/a", "printf '{\\n\"a\": }' >\"$1\"", code=1).error)
+        self.assertIn("line 2", self.edit("app/a", 'printf \'{\\n"a": }\' >"$1"', code=1).error)
         self.edit("app/a", ': >"$1"', code=1)
         mends = """if grep -q , "$1"; then echo '{"a": 2}'; else echo '{"a": 2,}'; fi >"$1.new"
                    mv "$1.new" "$1" """
@@ -69,7 +70,10 @@ class Edit(ConfigCase):
         for key in ("app/leased", "app/own"):
             self.edit(key, 'echo 2 >"$1"')
             item = json.loads(self.ctl("get", key, "-o", "json").out)
-            self.assertEqual((item["value"], item["lease"] == lease, item["lease"] > 0), ("2", key == "app/leased", True))
+            self.assertEqual(
+                (item["value"], item["lease"] == lease, item["lease"] > 0),
+                ("2", key == "app/leased", True),
+            )
         self.assertIn("not text", self.edit("app/binary", "true", code=1).error)
         missing = self.editor("") | {"VISUAL": "no-such-editor"}
         self.assertIn("VISUAL", self.ctl("edit", "app/own", environment=missing, code=10).error)

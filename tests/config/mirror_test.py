@@ -54,7 +54,9 @@ class Mirror(MirrorCase):
     def test_command_runs_once_for_the_changes_during_its_last_run(self):
         self.put("app/a", "0")
         go = self.path("go")
-        script = f'echo "ran at $ANCHOR_MIRROR_REVISION"; until [ -e {go} ]; do sleep 0.05; done; false'
+        script = (
+            f'echo "ran at $ANCHOR_MIRROR_REVISION"; until [ -e {go} ]; do sleep 0.05; done; false'
+        )
         mirror = self.background("mirror", "app", self.out, "--", "sh", "-c", script)
         mirror.says("ran at 2")
         for i in range(10):
@@ -70,8 +72,15 @@ class Mirror(MirrorCase):
         self.addCleanup(os.umask, os.umask(0o077))
         self.once()
         self.assertIn("chmod g+rx", self.once("--mode", "640").error)
-        paths = (self.current / "sub/a", self.current / "sub", self.current, self.out / ".anchor-mirror")
-        self.assertEqual([path.stat().st_mode & 0o777 for path in paths], [0o640, 0o750, 0o750, 0o750])
+        paths = (
+            self.current / "sub/a",
+            self.current / "sub",
+            self.current,
+            self.out / ".anchor-mirror",
+        )
+        self.assertEqual(
+            [path.stat().st_mode & 0o777 for path in paths], [0o640, 0o750, 0o750, 0o750]
+        )
         for mode in ("4755", "rw", "044", ""):
             self.once("--mode", mode, code=2)
 
@@ -162,7 +171,8 @@ class Mirror(MirrorCase):
     def test_outlasts_an_outage_and_a_restore_that_reuses_revisions(self):
         self.put("app/a", "saved")
         self.ctl("snapshot", "save", self.path("snapshot"))
-        self.put("app/lost", "1")
+        self.put("app/lost", "0")
+        last = self.put("app/lost", "1")
         server = self.servers[0]
         mirror = self.mirror()
         self.await_files(mirror, {"a": b"saved", "lost": b"1"})
@@ -174,9 +184,9 @@ class Mirror(MirrorCase):
         shutil.rmtree(server.directory)
         addresses = ("--advertise", server.tell("peer"), "--http-advertise", server.tell("http"))
         place = ("--dir", server.directory, "--id", server.id, *addresses)
-        self.ctl("snapshot", "restore", self.path("snapshot"), *place, "--revision-gap", "0")
+        self.ctl("snapshot", "restore", self.path("snapshot"), *place, "--revision-gap", "1")
         self.cluster.tell("up")
-        self.assertEqual(self.put("app/new", "2"), 3)
+        self.assertEqual(self.put("app/new", "2"), last)
         mirror.child.send_signal(signal.SIGCONT)
         self.await_files(mirror, {"a": b"saved", "new": b"2"})
 
@@ -240,10 +250,12 @@ class Faults(MirrorCase):
                 mirror.start()
             mirror.child.send_signal(signal.SIGCONT)
             if fault != "none" or number == len(faults) - 1:
-                eventually(lambda n=number: mirror.runs() and reader.seen[-1:] == [self.generation(n)])
+                eventually(
+                    lambda n=number: mirror.runs() and reader.seen[-1:] == [self.generation(n)]
+                )
                 self.cluster.tell("up")
         numbers = [int(next(iter(files.values()), b"-1").split()[0]) for files in reader.seen]
         for number, files in zip(numbers, reader.seen):
             self.assertTrue(files == self.generation(number), f"seed {seed}, generation {number}")
         self.assertEqual(numbers, sorted(numbers))
-        self.assertLessEqual(len(list(self.out.glob(".anchor-mirror/*.files"))), 18)
+        eventually(lambda: len(list(self.out.glob(".anchor-mirror/*.files"))) <= 17)

@@ -38,9 +38,13 @@ class Run(ConfigCase):
             },
         )
         self.assertEqual(said.count("left out the key"), 5)
-        self.assertEqual(self.variables("--env", "app/db", "--var-prefix", "PG")[0]["PG_HOST"], "db1")
+        self.assertEqual(
+            self.variables("--env", "app/db", "--var-prefix", "PG")[0]["PG_HOST"], "db1"
+        )
         named = self.variables("--env", "app", "--var", "PGHOST=db/host", "--var", "pem")[0]
-        self.assertEqual((named["PGHOST"], named["pem"], named.get("APP_PEM")), ("db1", "a\nb\n", None))
+        self.assertEqual(
+            (named["PGHOST"], named["pem"], named.get("APP_PEM")), ("db1", "a\nb\n", None)
+        )
 
     def test_command_does_not_start_without_its_settings(self):
         self.put("app/a", "1")
@@ -59,7 +63,10 @@ class Run(ConfigCase):
         ):
             self.assertEqual(self.ctl("run", *options, "--", "echo", "ran", code=code).out, "")
         self.ctl("run", "--env", "typo", "--allow-empty", "--", "true")
-        self.assertEqual((self.values(), self.ctl("lease", "list", "-o", "json").out), ({"a": b"1"}, '{"leases":[]}\n'))
+        self.assertEqual(
+            (self.values(), self.ctl("lease", "list", "-o", "json").out),
+            ({"a": b"1"}, '{"leases":[]}\n'),
+        )
 
     def test_exit_codes_and_signals_are_those_of_the_command(self):
         self.put("app/a", "1")
@@ -67,7 +74,9 @@ class Run(ConfigCase):
         self.ctl("run", "--env", "app", "--restart", "--", "sh", "-c", "kill -9 $$", code=137)
         self.ctl("run", "--env", "app", "--", "no-such-program", code=10)
         self.assertEqual(self.ctl("run", "--env", "app", "--", "cat", given=b"input").out, "input")
-        script = "trap 'echo reloaded' HUP; trap 'exit 7' TERM; echo ready; while :; do sleep 0.05; done"
+        script = (
+            "trap 'echo reloaded' HUP; trap 'exit 7' TERM; echo ready; while :; do sleep 0.05; done"
+        )
         run = self.background("run", "--env", "app", "--restart", "--", "sh", "-c", script)
         run.says("ready")
         run.child.send_signal(signal.SIGHUP)
@@ -98,13 +107,17 @@ class Run(ConfigCase):
         self.cluster.tell("up")
         self.put("app/a", "2")
         run.says("stopped\nstarted with 2")
-        self.assertEqual((run.output().count("started with"), fixed.output()), (2, "started with 1\n"))
+        self.assertEqual(
+            (run.output().count("started with"), fixed.output()), (2, "started with 1\n")
+        )
         self.assertEqual(run.stop(), 0)
 
     def test_restart_kills_a_command_that_ignores_sigterm(self):
         self.put("app/a", "1")
         script = "trap '' TERM; echo \"started with $APP_A\"; exec sleep 600"
-        run = self.background("run", "--env", "app", "--restart", "--grace", "100ms", "--", "sh", "-c", script)
+        run = self.background(
+            "run", "--env", "app", "--restart", "--grace", "100ms", "--", "sh", "-c", script
+        )
         run.says("started with 1")
         self.put("app/a", "2")
         run.says("started with 2")
@@ -112,8 +125,11 @@ class Run(ConfigCase):
     def signal_during_restart(self, number):
         self.put("app/a", "1")
         go = self.path("go")
-        script = f"trap 'echo stopping' TERM; echo started; until rm {go} 2>/dev/null; do sleep 0.05; done"
-        run = self.background("run", "--env", "app", "--restart", "--grace", "1m", "--", "sh", "-c", script)
+        script = "trap 'echo stopping' TERM; echo started; "
+        script += f"until rm {go} 2>/dev/null; do sleep 0.05; done"
+        run = self.background(
+            "run", "--env", "app", "--restart", "--grace", "1m", "--", "sh", "-c", script
+        )
         run.says("started")
         self.put("app/a", "2")
         run.says("stopping")

@@ -20,7 +20,9 @@ class Sync(ConfigCase):
         shown = "create app/a/b/created\nchange app/changed\ndelete app/deleted\n"
         self.assertEqual(self.sync("--check", code=4).out, shown)
         self.assertIn("--yes", self.sync(code=2).error)
-        self.assertIn("+ app/changed  new secret", self.sync("--check", "--show-values", code=4).out)
+        self.assertIn(
+            "+ app/changed  new secret", self.sync("--check", "--show-values", code=4).out
+        )
         self.assertNotIn("secret", self.sync("--check", "-o", "json", code=4).out)
         self.assertEqual(self.revision(), before)
 
@@ -61,19 +63,21 @@ class Sync(ConfigCase):
     def test_leaves_out_git_and_what_is_excluded(self):
         write_files(self.source, {".git/config": "token", "sub/.git": "gitdir", ".gitignore": ""})
         self.assertIn("warning: the files of .git", self.ctl("import", self.source, "-q").error)
-        write_files(self.source, {"a.md": "", "x/b.md": "", "docs/old/c": "", "x/docs/old/d": ""})
+        write_files(self.source, {"a.md": "", "x/b.md": "", "notes/old/c": "", "x/notes/old/d": ""})
         self.put("app/.git/config", "imported by mistake")
         self.put("app/gone.md", "stays")
-        self.put("app/docs/old/gone", "stays")
-        for pattern in (self.source / "docs", "x/**/d", "x/**/d/**", ""):
+        self.put("app/notes/old/gone", "stays")
+        for pattern in (self.source / "notes", "x/**/d", "x/**/d/**", ""):
             self.sync("--yes", "--exclude", pattern, code=2)
-        said = self.sync("--yes", "--exclude", "**/*.md", "--exclude", "./docs/old/").error
+        said = self.sync("--yes", "--exclude", "**/*.md", "--exclude", "./notes/old/").error
         self.assertEqual(
-            sorted(self.values()), [".gitignore", "docs/old/gone", "gone.md", "x/docs/old/d"]
+            sorted(self.values()), [".gitignore", "gone.md", "notes/old/gone", "x/notes/old/d"]
         )
         self.put("app/new.md", "stays too")
         self.ctl(*shlex.split(said.split("to undo this: anchorctl ")[1]), "--yes")
-        self.assertEqual(sorted(self.values()), [".git/config", "docs/old/gone", "gone.md", "new.md"])
+        self.assertEqual(
+            sorted(self.values()), [".git/config", "gone.md", "notes/old/gone", "new.md"]
+        )
 
     def test_refuses_what_cannot_be_a_key(self):
         write_files(self.source, {"a": "1"})
@@ -199,7 +203,9 @@ class Folders(ConfigCase):
         self.assertEqual(self.ctl("ls", "-d", "many/", "-o", "raw").out.split("\0")[:-1], names)
         self.assertEqual(self.ctl("ls", "-d", "many/", "--limit", 1100).out.split(), names[:1100])
         whole = json.loads(self.ctl("ls", "-d", "many/", "-o", "json").out)
-        self.assertEqual((len(whole["kvs"]), len(whole["folders"]), whole["count"]), (750, 750, 1500))
+        self.assertEqual(
+            (len(whole["kvs"]), len(whole["folders"]), whole["count"]), (750, 750, 1500)
+        )
         self.assertEqual(self.ctl("completion", "bash", "--", "get", "/reg").out, "/registry/\t\n")
 
     def test_user_sees_only_what_it_may_read(self):

@@ -76,6 +76,7 @@ const Exchanges kReads{
     {{kGet, kHead}, "/kv/absent", 404},
     {{kGet, kHead}, "/kv/?prefix=&start=a&end=z&limit=1&keys=true&reverse=true", 200},
     {{kGet, kHead}, "/kv/?prefix=&limit=1", 200},
+    {{kGet, kHead}, "/kv/?prefix=&folders=true&cursor=YWE", 200},
     {{kGet, kHead}, "/kv/?start=%ff&redirect=false", 200},
     {{kGet, kHead}, "/kv/?prefix=&count=true&revision=2&min_revision=1", 200},
     {{kGet, kHead},
