@@ -76,7 +76,7 @@ class Sync(ConfigCase):
         self.put("app/new.md", "stays too")
         self.ctl(*shlex.split(said.split("to undo this: anchorctl ")[1]), "--yes")
         self.assertEqual(
-            sorted(self.values()), [".git/config", "gone.md", "notes/old/gone", "new.md"]
+            sorted(self.values()), [".git/config", "gone.md", "new.md", "notes/old/gone"]
         )
 
     def test_refuses_what_cannot_be_a_key(self):
