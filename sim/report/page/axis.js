@@ -49,8 +49,8 @@ export class Axis {
   }
 }
 
-/** @param {Float64Array} from @param {Float64Array} to @param {number} value */
-function interpolate(from, to, value) {
+/** @param {ArrayLike<number>} from @param {ArrayLike<number>} to @param {number} value */
+export function interpolate(from, to, value) {
   const after = countWhile(from, (each) => each <= value);
   if (after === 0 || after === from.length) return to[Math.max(0, after - 1)];
   const share = (value - from[after - 1]) / (from[after] - from[after - 1]);

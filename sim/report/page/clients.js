@@ -1,4 +1,5 @@
 // The lanes of clients or of watchers. A text stands only inside the bar that it is about.
+import { nameOf } from './run.js';
 import { FAINT, GUTTER, INK, LINE_HEIGHT } from './sheet.js';
 
 /** @import {Diagram} from './diagram.js' */
@@ -76,10 +77,11 @@ function drawBar(diagram, bar, y, height) {
   diagram.areas.push({ x, y, width, height, event: bar.events[bar.events.length - 1] });
   const room = width - 8;
   if (room < 24 || height < LINE_HEIGHT) return;
+  const told = `${nameOf(bar.events[0].server)}: ${bar.answer}`;
   if (height < 2 * LINE_HEIGHT + 2) {
-    sheet.write(`${bar.asked} \u2192 ${bar.told}`, x + 4, middle + 1, { room });
+    sheet.write(`${bar.asked} \u2192 ${told}`, x + 4, middle + 1, { room });
     return;
   }
   sheet.write(bar.asked, x + 4, middle - 7, { room });
-  sheet.write(bar.told, x + 4, middle + 7, { room });
+  sheet.write(told, x + 4, middle + 7, { room });
 }

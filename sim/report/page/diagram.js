@@ -1,6 +1,6 @@
 // Draws the clients and the servers as lanes from left to right, and the servers' messages.
 import { ClientLanes } from './clients.js';
-import { countWhile, isInPast, millisOf, nameOf, secondsOf } from './run.js';
+import { countWhile, isInPast, millisBetween, nameOf, secondsOf } from './run.js';
 import { FAINT, GUTTER, INK, LINE_HEIGHT, ORANGE, RED, Sheet } from './sheet.js';
 
 /** @import {Axis} from './axis.js' */
@@ -121,6 +121,7 @@ export class Diagram {
     this.clients.draw(this);
     this.watchers.draw(this);
     for (const server of this.run.servers) this.drawLane(server);
+    sheet.box('#1c243066', this.xOf(this.view.selected.at), this.cutsTop, 1, this.height);
     this.drawEvents();
     sheet.pen.clearRect(0, 0, GUTTER, this.height);
     sheet.finish();
@@ -172,7 +173,8 @@ export class Diagram {
     const x = Math.max(GUTTER, this.xOf(at));
     const width = Math.min(sheet.width, this.xOf(end)) - x;
     if (width <= 0) return;
-    const text = `${complete ? 'failover:' : 'no new write acknowledged:'} ${millisOf(end - at)}`;
+    const name = complete ? 'failover' : 'no new write acknowledged';
+    const text = `${name}: ${millisBetween(at, end)}`;
     sheet.box(INK, x, ROW, width, BAR);
     if (sheet.widthOf(text) + 8 < width) sheet.write(text, x + 4, ROW + 9, { colour: '#fff' });
     else sheet.write(text, x + width + 4, ROW + 9);

@@ -2,16 +2,22 @@
 import { Axis } from './axis.js';
 import { Diagram } from './diagram.js';
 import { LatencyChart } from './latency.js';
-import { append, appendKey, byId, showEvents, showLogs, showTrace } from './panels.js';
+import { appendKey, byId, inputOf, showEvents, showTrace } from './panels.js';
+import { Player } from './player.js';
 import { countWhile, Run, secondsOf } from './run.js';
 import { GUTTER } from './sheet.js';
+import { showStory } from './story.js';
 
 /** @import {View} from './diagram.js' */
 /** @import {RunEvent, Step} from './run.js' */
 
 const [FEWEST_PLACES, FIRST_PLACES] = [12, 150];
-const inputOf = (/** @type {string} */ id) => /** @type {HTMLInputElement} */ (byId(id));
+// Fewer requests get no chart of their latencies.
+const FEWEST_CHARTED = 20;
 const run = new Run(JSON.parse(byId('data').textContent ?? ''));
+const charted = run.calls.length >= FEWEST_CHARTED;
+// A story is told from its beginning, unless it is the report of a violation.
+const fromStart = run.lesson || (run.narration.length > 0 && !run.about.violated);
 const canvas = /** @type {HTMLCanvasElement} */ (byId('diagram'));
 /** @type {View} */
 const view = {
@@ -25,9 +31,12 @@ const view = {
 };
 const diagram = new Diagram(canvas, run, view);
 const chart = new LatencyChart(/** @type {HTMLCanvasElement} */ (byId('chart')), run);
+showStory(run);
+const player = new Player(run, followPlayer);
 
 /** Returns the violation, or the fault of the longest failover, or the last fault. */
 function openingEvent() {
+  if (fromStart) return run.events[0];
   const causes = run.events.filter(({ type }) => ['violation', 'fault', 'cause'].includes(type));
   const ofFailover = causes.find(({ at }) => at === run.about.failover?.at);
   return ofFailover ?? causes.at(-1) ?? run.events.at(-1);
@@ -35,7 +44,7 @@ function openingEvent() {
 
 function draw() {
   diagram.draw();
-  if (run.calls.length > 0) chart.draw(diagram.timeAt(GUTTER), diagram.timeAt(canvas.clientWidth));
+  if (charted) chart.draw(diagram.timeAt(GUTTER), diagram.timeAt(canvas.clientWidth));
 }
 
 /** Returns the place of the selected event among those shown, or of the one before it. */
@@ -55,12 +64,23 @@ function look(left, span = view.span) {
 /** @param {RunEvent | undefined} event @param {Step} [step] by default that of the event */
 function select(event, step) {
   if (!event) return;
+  player.follow(event.at);
+  mark(event, step);
+}
+
+/** Marks the last event that the player has shown. @param {number} time */
+function followPlayer(time) {
+  const event = view.events[Math.max(0, countWhile(view.events, ({ at }) => at <= time) - 1)];
+  if (event && event !== view.selected) mark(event, run.stepAt(time));
+}
+
+/** Selects an event, except in the player. @param {RunEvent} event @param {Step} [step] */
+function mark(event, step) {
   view.selected = event;
   view.horizon = inputOf('causes').checked ? run.causalPast(event) : [];
   inputOf('slider').value = String(position());
   inputOf('slider').setAttribute('aria-valuetext', secondsOf(event.at));
   byId('time').textContent = secondsOf(event.at);
-  showLogs(run, event.at);
   showEvents(view, position(), select);
   showTrace(run, step ?? run.stepOf(event), selectStep);
   const place = view.axis.placeOf(event.at);
@@ -128,25 +148,12 @@ function filterEvents() {
   view.axis = new Axis(run, view.events);
   inputOf('slider').max = String(view.events.length - 1);
   search();
-  select(view.selected);
+  mark(view.selected);
 }
 
-function showTexts() {
-  const { about } = run;
-  const count = (/** @type {number} */ number) => number.toLocaleString('en');
-  document.title = `${about.headline} - anchor-sim`;
-  byId('headline').textContent = about.headline;
-  byId('headline').parentElement?.classList.toggle('violated', about.violated);
-  byId('source').textContent =
-    about.source +
-    (about.shownEvents === about.allEvents
-      ? ''
-      : `; the last ${count(about.shownEvents)} of ${count(about.allEvents)} events` +
-        ' (--until shows earlier ones)');
-  byId('explanation').textContent = about.explanation;
-  for (const line of about.summary) append(byId('summary'), 'p', line);
+function showKeys() {
   byId('settings').textContent = run.settings.join(', ');
-  byId('latency').hidden = run.calls.length === 0;
+  byId('latency').hidden = !charted;
   const kinds = new Set([...run.calls, ...run.watches].map(({ kind }) => kind));
   byId('bar-keys').hidden = kinds.size === 0;
   for (const kind of kinds) appendKey(byId('bar-keys'), kind);
@@ -183,26 +190,35 @@ function followControls() {
     if (key === 'Enter') goToMatch(shiftKey ? -1 : 1);
   };
   inputOf('routine').onchange = filterEvents;
-  inputOf('causes').onchange = () => select(view.selected);
+  inputOf('causes').onchange = () => mark(view.selected);
   byId('previous').onclick = () => goToMatch(-1);
   byId('next').onclick = () => goToMatch(1);
   byId('closer').onclick = () => zoom(0.5);
   byId('farther').onclick = () => zoom(2);
   byId('whole').onclick = () => look(0, view.axis.length);
-  onresize = draw;
+  onresize = () => {
+    player.resize();
+    draw();
+  };
   onkeydown = (event) => {
+    if (event.altKey || event.ctrlKey || event.metaKey) return;
+    const seen = byId('scene').getBoundingClientRect().bottom > 0;
+    const unfocused = document.activeElement === document.body;
+    if (byId('player').contains(document.activeElement) || (unfocused && seen))
+      return player.followKey(event);
     const step = { ArrowLeft: -1, ArrowUp: -1, ArrowRight: 1, ArrowDown: 1 }[event.key];
     const scrolls = /Up|Down/.test(event.key) && !byId('events').contains(document.activeElement);
-    if (!step || scrolls || event.altKey || event.target instanceof HTMLInputElement) return;
+    if (!step || scrolls || event.target instanceof HTMLInputElement) return;
     event.preventDefault();
     select(view.events[position() + step]);
   };
 }
 
-showTexts();
-inputOf('causes').checked = run.about.violated;
+showKeys();
+inputOf('causes').checked = run.about.violated && !fromStart;
 draw(); // The trace's list gets its height from the picture.
 filterEvents();
+if (!fromStart) player.follow(view.selected.at);
 lookFirst();
 followPointer();
 followControls();

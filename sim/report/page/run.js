@@ -14,10 +14,23 @@
  * @property {number} shownEvents
  * @property {{at: number, end: number, complete: boolean}} [failover] the longest
  *
+ * @typedef {{opening: string[], closing: string[],
+ *            narration: {step: number, text: string}[]}} Story
+ *
+ * @typedef {object} Lesson
+ * @property {number} number
+ * @property {number} count
+ * @property {string} title
+ * @property {{line: number, from: string, to: string, effect: string}} change
+ * @property {string} command
+ * @property {{file: string, title: string} | null} previous
+ * @property {{file: string, title: string} | null} next
+ *
  * @typedef {{about: About, servers: number, begin: number, end: number, kinds: string[],
  *            texts: string[], states: string, messages: string, notes: string,
  *            calls: string, links: string, entries: string, watches: string,
- *            deliveries: string, steps: string, settings: string[]}} Data
+ *            deliveries: string, steps: string, settings: string[], story: Story,
+ *            lesson?: Lesson}} Data
  *
  * @typedef {{at: number, role: string, trouble: string, term: number, commit: number,
  *            base: number, last: number, terms: string}} State
@@ -31,7 +44,7 @@
  * @property {number} lane the number of its client or watcher
  * @property {typeof ENDINGS[number] | 'watch'} kind
  * @property {string} asked
- * @property {string} told
+ * @property {string} answer
  * @property {RunEvent[]} events its beginning, and its end if it has one
  *
  * @typedef {object} RunEvent
@@ -47,6 +60,9 @@
  * @property {number} [from]
  * @property {number} [to]
  * @property {number} [term]
+ * @property {string} [kind] of a message
+ *
+ * @typedef {Required<Omit<RunEvent, 'step'>>} Message
  */
 
 // The enumerations of journal.h.
@@ -80,6 +96,9 @@ export function millisOf(time) {
   const unit = time < 1e6 ? 1e3 : time < 1e7 ? 1e5 : 1e6;
   return `${((time - (time % unit)) / 1e6).toLocaleString('en')} ms`;
 }
+
+/** Leaves out the nanoseconds, which only order events. @param {number} at @param {number} end */
+export const millisBetween = (at, end) => millisOf(end - (end % 1e3) - (at - (at % 1e3)));
 
 /**
  * Returns the number of elements, from the first on, for which `holds` is true.
@@ -120,7 +139,7 @@ function* records(packed, size) {
   }
 }
 
-/** @param {Data} data @returns {Generator<RunEvent>} */
+/** @param {Data} data @returns {Generator<Message>} */
 function* messagesOf({ messages, kinds, texts }) {
   /** The last message of each kind on each link that was not routine. */
   const said = new Map();
@@ -133,7 +152,8 @@ function* messagesOf({ messages, kinds, texts }) {
     const again = last?.term === term && last.fate === fate;
     const nothingNew =
       name === 'heartbeat' || (name === 'accept' ? index <= last?.index : fate !== 0);
-    const routine = arranged !== 0 || ['digest', 'ping', 'pong'].includes(name) || (again && nothingNew);
+    const routine =
+      arranged !== 0 || ['digest', 'ping', 'pong'].includes(name) || (again && nothingNew);
     if (!routine) said.set(link, { term, fate, index });
     yield {
       type: 'message',
@@ -142,6 +162,7 @@ function* messagesOf({ messages, kinds, texts }) {
       text:
         `${nameOf(from)} to ${nameOf(to)}: ${label}, term ${term}` +
         (fate ? ` (${texts[fate]})` : took > 1e8 ? ` (sent ${secondsOf(took, 3)} earlier)` : ''),
+      kind: name,
       label,
       routine,
       failed: fate !== 0,
@@ -173,9 +194,9 @@ function* callsOf({ calls, texts }) {
     const events = [
       { type: 'request', at, server, step, text: `Client ${lane} asks ${name}: ${asked}` },
     ];
-    const text = `${name} answers '${asked}': ${told} (after ${millisOf(took)})`;
+    const text = `${name} answers '${asked}': ${told} (after ${millisBetween(at, end)})`;
     if (kind !== 'waiting') events.push({ type: 'answer', at: end, server, step, text });
-    yield { at, end, lane, kind, asked, told: `${name}: ${told}`, events };
+    yield { at, end, lane, kind, asked, answer: told, events };
   }
 }
 
@@ -190,7 +211,7 @@ function* watchesOf({ watches, texts, end: last }) {
     ];
     const text = `'${asked}' at ${name} is ${told}`;
     if (took >= 0) events.push({ type: 'answer', at: end, server, step, text });
-    yield { at, end, lane, kind: 'watch', asked, told: `${name}: ${told}`, events };
+    yield { at, end, lane, kind: 'watch', asked, answer: told, events };
   }
 }
 
@@ -210,6 +231,24 @@ function* stepsOf({ steps, texts }) {
   }
 }
 
+/**
+ * Returns each "FROM TO" in a text such as "n1, n2 cut from n3; n4 cannot send to n5".
+ * @param {string} text
+ */
+function cutLinksIn(text) {
+  const links = new Set();
+  for (const [, left, verb, right] of text.matchAll(/([^;]+) (cut from|cannot send to) ([^;]+)/g)) {
+    const [senders, receivers] = [left, right].map((names) => names.match(/\d+/g) ?? []);
+    for (const from of senders) {
+      for (const to of receivers) {
+        links.add(`${+from - 1} ${+to - 1}`);
+        if (verb === 'cut from') links.add(`${+to - 1} ${+from - 1}`);
+      }
+    }
+  }
+  return links;
+}
+
 export class Run {
   /** @param {Data} data */
   constructor(data) {
@@ -218,6 +257,14 @@ export class Run {
     this.end = data.end;
     this.settings = data.settings;
     this.steps = [...stepsOf(data)];
+    this.story = data.story;
+    this.lesson = data.lesson;
+    const begins = new Map(this.steps.map(({ id, at, reached }) => [id, reached ? at : -1]));
+    /** The comments on the steps that the page shows. */
+    this.narration = data.story.narration
+      .map(({ step, text }) => ({ at: begins.get(step) ?? -1, text }))
+      .filter(({ at }) => at >= data.begin);
+    this.messages = [...messagesOf(data)];
     this.calls = [...callsOf(data)];
     /** @type {Map<number | undefined, Set<Bar['kind']>>} of each step's requests */
     this.endings = new Map();
@@ -227,7 +274,7 @@ export class Run {
     this.deliveries = [...deliveriesOf(data)];
     const ofBars = [...this.calls, ...this.watches].flatMap(({ events }) => events);
     /** @type {RunEvent[]} */
-    this.events = [...messagesOf(data), ...notesOf(data), ...this.deliveries, ...ofBars]
+    this.events = [...this.messages, ...notesOf(data), ...this.deliveries, ...ofBars]
       .filter(({ at }) => at >= data.begin)
       .sort((a, b) => a.at - b.at || TYPES.indexOf(a.type) - TYPES.indexOf(b.type));
     /** @type {State[][]} by server */
@@ -254,6 +301,7 @@ export class Run {
     this.cuts = [...records(data.links, 3)].map(([at, text, bits]) => ({
       at,
       text: data.texts[text],
+      links: cutLinksIn(data.texts[text]),
       cutOff: this.servers.filter((server) => (bits >> server) & 1),
     }));
     /** @type {Map<string, string>} by "INDEX TERM" */
@@ -270,10 +318,14 @@ export class Run {
     return states[countWhile(states, ({ at }) => at <= time) - 1];
   }
 
+  /** Returns the last step that has begun. @param {number} time @returns {Step | undefined} */
+  stepAt(time) {
+    return this.steps[countWhile(this.steps, ({ at, reached }) => reached && at <= time) - 1];
+  }
+
   /** Returns the step that the event belongs to, or else the last one. @param {RunEvent} event */
   stepOf(event) {
-    const begun = countWhile(this.steps, ({ at, reached }) => reached && at <= event.at);
-    return this.steps.find(({ id }) => id === event.step) ?? this.steps[Math.max(0, begun - 1)];
+    return this.steps.find(({ id }) => id === event.step) ?? this.stepAt(event.at) ?? this.steps[0];
   }
 
   /**
