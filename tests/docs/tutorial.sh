@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Follows docs/use/tutorial.md against three new servers, and compares the output with the page.
+# Follows docs/use/tutorial.md and its programs against three new servers, and compares the output
+# with the pages.
 #
 #   tests/docs/tutorial.sh BUILD_DIRECTORY
 #
@@ -9,8 +10,7 @@
 set -euo pipefail
 export LC_ALL=C
 
-readonly name=docs/use/tutorial.md
-document=$(realpath "$(dirname "$0")/../../$name")
+root=$(realpath "$(dirname "$0")/../..")
 # shellcheck source=../cluster/harness/script_setup.sh
 source "$(dirname "$0")/../cluster/harness/script_setup.sh"
 require curl go jq python3
@@ -62,28 +62,34 @@ read_program_line() {
   printf '%s\n' "$line" >>"$file"
 }
 
+# follow PAGE: saves the page's programs and runs its commands, in a new directory.
+follow() {
+  local name=$1 document=$root/$1
+  local block='' file='' command='' expected='' number=0 run_count=0 line
+  cd "$(mktemp -d -p "$scratch")"
+  while IFS= read -r line; do
+    ((++number))
+    if [[ $line == '```'* ]]; then
+      run_command
+      block=${line:3}
+      file=''
+    elif [[ $block == console ]]; then
+      read_console_line
+    elif [[ $block == python || $block == go ]]; then
+      read_program_line
+    fi
+  done < <(sed "$ports" "$document")
+
+  ((run_count == $(grep -c '^\$ ' "$document"))) || fail "$name has commands outside console blocks"
+  for file in *.py *.go; do
+    [[ -e $file && $file != client.py ]] || continue
+    grep -q "^\$ .* $file" "$document" || fail "$name never runs $file"
+  done
+  echo "$run_count commands in $name have the documented output"
+}
+
 open_cluster "$scratch" --steady  # the recipes do not retry
 cluster up
 ports=$(for n in 1 2 3; do echo "s/:800$n\b/:$(cluster http "$n" | cut -d: -f2)/g"; done)
-mkdir "$scratch/work"
-cd "$scratch/work"
-
-block='' file='' command='' expected='' number=0 run_count=0
-while IFS= read -r line; do
-  ((++number))
-  if [[ $line == '```'* ]]; then
-    run_command
-    block=${line:3}
-    file=''
-  elif [[ $block == console ]]; then
-    read_console_line
-  elif [[ $block == python || $block == go ]]; then
-    read_program_line
-  fi
-done < <(sed "$ports" "$document")
-
-((run_count == $(grep -c '^\$ ' "$document"))) || fail "$name has commands outside console blocks"
-for file in *.py *.go; do
-  [[ $file == client.py ]] || grep -q "^\$ .* $file" "$document" || fail "$name never runs $file"
-done
-echo "$run_count commands in $name have the documented output"
+follow docs/use/tutorial-programs.md
+follow docs/use/tutorial.md  # comes last, because it kills a server
