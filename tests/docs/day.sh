@@ -47,8 +47,6 @@ run() {
       command=${BASH_REMATCH[2]}
     fi
     printf '$ %s\n' "$command"
-    # The test compares no numbers, and so needs only a short measurement.
-    [[ -z ${QUICK:-} ]] || command=${command/--duration 3s/--duration 300ms --warmup 0s}
     status=0
     { eval "$command"; } 2>&1 || status=$?
     ((status == 0)) || printf '[exit code %d]\n' "$status"
@@ -74,10 +72,9 @@ start() {
 cat <<'END'
 # An operator's day
 
-This page shows the usual commands for a cluster, with examples of their output. All servers run on
-one machine. On several machines, also set `--listen` and `--advertise`; see
-[Setting up a cluster](operating.md#setting-up-a-cluster). The times and rates are only examples:
-[Performance](../reference/performance.md) has the measurements.
+This page is an exercise: create a cluster on one machine, replace a server, and let servers fail. It shows what each
+command prints, so that you know these messages before you meet them in production.
+[Operating a cluster](operating.md) explains the steps, and how they differ on several machines.
 END
 
 say "## Create a cluster" \
@@ -86,45 +83,27 @@ run "$(start n1 "--bootstrap-expect 3 --peers $peers ")" \
   "$(start n2 "--bootstrap-expect 3 --peers $peers ")" \
   "$(start n3 "--bootstrap-expect 3 --peers $peers ")"
 until_true anchorctl --endpoints 127.0.0.1:8001,127.0.0.1:8002,127.0.0.1:8003 cluster health
+say "After a moment, they have elected a leader."
 run "export ANCHOR_ENDPOINTS=127.0.0.1:8001,127.0.0.1:8002,127.0.0.1:8003" \
   "anchorctl status" "anchorctl cluster health"
 
-say "## Write, read and measure"
-run "anchorctl put motd 'good morning'" "anchorctl get motd" \
-  "seq 1 3 | while read -r i; do anchorctl put jobs/\$i \"job \$i\"; done" \
-  "anchorctl ls jobs/" \
-  "anchorctl bench put --clients 32 --duration 3s --keys 50000"
-
-say "## Watch changes" \
-  "The watch ends after three changes. Without \`--count\` it runs until it is interrupted."
-run "began=\$(anchorctl put jobs/1 begun)" \
-  "anchorctl watch jobs/ --prefix --rev \$began --count 3 >changes & watch=\$!" \
-  "anchorctl put jobs/2 done" "anchorctl del jobs/3" "wait \$watch; cat changes"
-
-say "## Show the settings"
-run "anchorctl settings"
+say "## Write and read" "A write prints its revision."
+run "anchorctl put motd 'good morning'" "anchorctl get motd"
 
 say "## Replace a server" \
-  "n4 replaces n2. n2 still works, so n4 is added first. A server that has failed is
+  "n4 replaces n3. n3 still works, so n4 is added first. A server that has failed is
 [removed first](operating.md#replacing-a-server)."
 run "anchorctl member add n4 localhost:9004" "$(start n4 "--peers $peers ")"
 until_true bash -c 'anchorctl member list | grep "^n4 " | grep -qv Learner'
-run "anchorctl member list" "anchorctl member remove n2" "kill \$n2; wait \$n2"
-run "export ANCHOR_ENDPOINTS=127.0.0.1:8001,127.0.0.1:8003,127.0.0.1:8004" "anchorctl status"
-
-say "## Let a removed server join again" \
-  "n2 joins again with its old id and an empty directory. Then n4 is removed."
-run "rm -r n2" "anchorctl member add n2 localhost:9002" "$(start n2 "--peers $peers ")"
-until_true bash -c 'anchorctl member list | grep "^n2 " | grep -qv Learner'
-run "anchorctl member remove n4" "kill \$n4; wait \$n4" \
-  "export ANCHOR_ENDPOINTS=127.0.0.1:8001,127.0.0.1:8002,127.0.0.1:8003"
+say "When n4 is a voter, remove n3 and stop it."
+run "anchorctl member list" "anchorctl member remove n3" "kill \$n3; wait \$n3" \
+  "export ANCHOR_ENDPOINTS=127.0.0.1:8001,127.0.0.1:8002,127.0.0.1:8004"
 until_true anchorctl cluster health
-run "anchorctl cluster health"
 
 say "## Transfer leadership" "Do this before you restart the leader's machine, for example."
 run "anchorctl cluster transfer" "anchorctl status"
 
-say "## Save and inspect a snapshot"
+say "## Save and inspect a snapshot" "The file has the keys, the settings and the members."
 run "anchorctl snapshot save today.snapshot" "anchorctl snapshot inspect today.snapshot"
 
 # n1 will refuse a write after four election timeouts. anchorctl waits only for the default ones.
@@ -138,9 +117,9 @@ until_true anchorctl cluster health
 say "## One of three servers fails" \
   "The other two continue to serve. \`cluster health\` names the problem and the next step."
 # shellcheck disable=SC2154
-disown "$n3"  # so that bash does not report its end
-run "kill -9 \$n3"
-until_true bash -c 'anchorctl cluster health | grep -q "^DEGRADED: n3 does not answer"'
+disown "$n4"  # so that bash does not report its end
+run "kill -9 \$n4"
+until_true bash -c 'anchorctl cluster health | grep -q "^DEGRADED: n4 does not answer"'
 run "9! anchorctl cluster health" "anchorctl put motd 'still here'"
 
 say "## Two of three servers fail" \
@@ -152,13 +131,14 @@ until_true bash -c 'anchorctl cluster health | grep -q "^NO QUORUM"'
 # While n1 is still the leader, it would accept the write and could not commit it. The client would
 # then get exit code 7, because the outcome is unknown.
 until_true bash -c '! curl --fail --silent 127.0.0.1:8001/readyz'
-run "9! anchorctl cluster health" "5! anchorctl put motd 'a write without a majority'" \
-  "$(start n2)" "$(start n3)"
+run "9! anchorctl cluster health" "5! anchorctl put motd 'a write without a majority'"
+say "Start the two servers again. Their directories have the members, so they need no \`--peers\`."
+run "$(start n2)" "$(start n4)"
 until_true anchorctl cluster health
 run "anchorctl cluster health"
 
-say "## Stop and restart all servers"
-run "kill \$n1 \$n2 \$n3; wait \$n1 \$n2 \$n3" "6! anchorctl get motd" \
-  "$(start n1)" "$(start n2)" "$(start n3)"
+say "## Stop and restart all servers" "The data survives."
+run "kill \$n1 \$n2 \$n4; wait \$n1 \$n2 \$n4" "6! anchorctl get motd" \
+  "$(start n1)" "$(start n2)" "$(start n4)"
 until_true anchorctl cluster health
-run "anchorctl get motd" "anchorctl count jobs/"
+run "anchorctl get motd"

@@ -8,7 +8,7 @@ here=$(dirname "$0")
 mask() {
   sed -E '/^```$/,/^```$/ {
     /^(\$ |\[exit code)/b
-    /^(note: |up to )/d
+    /^note: /d
     s/^(anchorctl: (n|127\.0\.0\.1:800)[0-9]): .*/\1/
     s/ +/ /g
     s/\+[0-9a-f]{7}(-dirty)?//
@@ -18,7 +18,7 @@ mask() {
   }'
 }
 
-page=$(QUICK=1 "$here/day.sh" "$1") || { status=$?; tail -n 20 <<<"$page"; exit $status; }
+page=$("$here/day.sh" "$1") || { status=$?; tail -n 20 <<<"$page"; exit $status; }
 diff -u <(mask <"$here/../../docs/operate/operators-day.md") <(mask <<<"$page") || {
   echo "the page is outdated: run tests/docs/day.sh build >docs/operate/operators-day.md" >&2
   exit 1
