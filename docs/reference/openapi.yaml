@@ -24,8 +24,9 @@ info:
     and preflight requests (OPTIONS) get 204.
 
     **Access control** is off by default, and requests then need no credentials. While it is on, all
-    requests except health checks need a user. docs/operate/access-control.md lists the rights. A plain
-    request to a port with TLS gets 400, `tls_required`, as one line.
+    but a few requests, such as health checks, need a user. docs/operate/access-control.md lists
+    them, and the permissions. A plain request to a port with TLS gets 400, `tls_required`, as one
+    line.
 
     **All requests.** A path that is not described here gets 404. A method that the path does not
     support gets 405, with `Allow`. Query parameters and JSON fields that are unknown or given twice
@@ -63,8 +64,8 @@ tags:
     description: Limits that apply to the whole cluster.
   - name: access
     description: >-
-      Users and roles. Changes need feature level 2. While access control is on, all paths under
-      `/auth/` need the right `root`.
+      Users and roles. Changes need feature level 2. While access control is on, the paths under
+      `/auth/` need the `root` permission, except those that replace a user's own password or token.
   - name: cluster
     description: The members of the cluster, and its leader.
   - name: health
@@ -729,7 +730,7 @@ paths:
       operationId: getCompression
       tags: [settings]
       summary: Returns the sizes, the excluded prefixes and the dictionaries of compression
-      description: Needs the right `monitor`. The read is linearizable.
+      description: Needs the `monitor` permission. The read is linearizable.
       responses:
         '200': {$ref: '#/components/responses/Compression'}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -844,7 +845,8 @@ paths:
       tags: [access]
       summary: Switches access control on
       description: >-
-        Needs the credentials of a user with the right `root`, even while access control is off.
+        Needs the credentials of a user with the `root` permission, even while access control is
+        off.
       requestBody: {$ref: '#/components/requestBodies/EnableAccess'}
       responses:
         '200': {$ref: '#/components/responses/AccessSwitched'}
@@ -887,7 +889,7 @@ paths:
       tags: [access]
       summary: Changes a user's password, given the old one
       description: >-
-        Needs feature level 5, and no right. The credentials are those in the body; the header
+        Needs feature level 5, and no permission. The credentials are those in the body; the header
         `Authorization` is ignored. A body without them is answered with 401.
       requestBody: {$ref: '#/components/requestBodies/PasswordChange'}
       responses:
@@ -910,8 +912,8 @@ paths:
       tags: [access]
       summary: Replaces the token of this request with a new one
       description: >-
-        Needs feature level 5, and no right. Only this answer shows the new token. A password, a
-        login or a certificate is answered with 400.
+        Needs feature level 5, and no permission. Only this answer shows the new token. A password,
+        a login or a certificate is answered with 400.
       responses:
         '200': {$ref: '#/components/responses/TokenAdded'}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -1606,7 +1608,7 @@ paths:
       operationId: getUsage
       tags: [cluster]
       summary: Lists keys, bytes and history by folder, the largest first
-      description: Needs the right to read all keys with the prefix.
+      description: Needs the `read` permission for all keys with the prefix.
       responses:
         '200': {$ref: '#/components/responses/Usage'}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -2227,7 +2229,7 @@ components:
         application/json:
           schema: {$ref: '#/components/schemas/UserChange'}
     RoleChange:
-      description: All rights of the role.
+      description: All permissions of the role.
       required: true
       content:
         application/json:
@@ -2798,13 +2800,13 @@ components:
       content: *admin-error
     Forbidden:
       description: >-
-        The user lacks a right, or does not own the lease or session (`forbidden`), or a web page of
-        another origin sent the request (`origin_not_allowed`). Nothing was applied.
+        The user lacks a permission, or does not own the lease or session (`forbidden`), or a web
+        page of another origin sent the request (`origin_not_allowed`). Nothing was applied.
       content: *error
     AdminForbidden:
       description: >-
-        The user lacks the right `operate` (`forbidden`), or a web page of another origin sent the
-        request (`origin_not_allowed`). Nothing was applied.
+        The user lacks the `operate` permission (`forbidden`), or a web page of another origin sent
+        the request (`origin_not_allowed`). Nothing was applied.
       content: *admin-error
     TooManyAttempts:
       description: Too many wrong passwords came from the client's address.
@@ -2822,7 +2824,7 @@ components:
       content: *error
     AccessConflict:
       description: >-
-        The user exists (`already_exists`), no user with the right `root` would remain
+        The user exists (`already_exists`), no user with the `root` permission would remain
         (`last_root`), there would be too many users, roles, tokens or ranges (`limit_reached`), a
         peer port accepts plain connections (`insecure_peers`), or the feature level is still 1
         (`feature_level`).
@@ -3716,7 +3718,9 @@ components:
           description: The number of keys whose current value uses this dictionary.
           $ref: '#/components/schemas/Number'
         compact_revision:
-          description: Present while the history needs it. A compaction to this revision ends that.
+          description: >-
+            Present while old values in the history use the dictionary. A compaction to this
+            revision drops them.
           $ref: '#/components/schemas/Number'
 
     AccessName:
@@ -3737,7 +3741,7 @@ components:
       type: array
       items: {type: string, enum: [monitor, operate, backup, root]}
     AccessStatus:
-      description: With a user, it also has the rights and keys of all the user's roles.
+      description: With a user, it also has the permissions and keys of all the user's roles.
       type: object
       required: [enabled, feature_level, user, roles]
       properties:
@@ -4036,7 +4040,7 @@ components:
         bytes: {$ref: '#/components/schemas/Number'}
         changes: {$ref: '#/components/schemas/Number'}
         stored_bytes:
-          description: The size with compressed values. Only for users with the right `monitor`.
+          description: The size with compressed values. Only with the `monitor` permission.
           $ref: '#/components/schemas/Number'
         history_bytes: {$ref: '#/components/schemas/Number'}
     Cluster:
