@@ -1,29 +1,20 @@
 // The servers' logs at one time, as a table.
 import { colourOf } from './diagram.js';
 import { append, byId } from './panels.js';
-import { nameOf } from './run.js';
+import { nameOf, termAt } from './run.js';
 
 /** @import {Run, State} from './run.js' */
 
-const [FEWEST_CELLS, MOST_CELLS] = [5, 14];
+const [FEWEST_CELLS, MOST_CELLS, MOST_WIDE_ROWS] = [5, 14, 7];
 // In pixels. A wide cell also says what its entry holds.
-const [ROW_HEAD, NARROW_CELL, WIDE_CELL] = [122, 30, 44];
-
-/** Returns 0 if the log has no such entry. @param {State} state @param {number} index */
-function termAt(state, index) {
-  if (index <= state.base || index > state.last) return 0;
-  const runs = state.terms
-    .trim()
-    .split(' ')
-    .map((run) => run.split(':').map(Number));
-  return runs.filter(([, first]) => first <= index).at(-1)?.[0] ?? 0;
-}
+const [ROW_HEAD, NARROW_CELL, WIDE_CELL] = [122, 30, 35];
 
 /** Returns one word for an entry: for a put, its value. @param {string} entry */
 function gistOf(entry) {
   const [verb, , value] = entry.split(' ');
   if (verb === 'voters') return entry.includes('joint') ? 'joint' : 'config';
-  return entry.startsWith('the empty entry') ? 'empty' : verb === 'put' ? value : verb;
+  if (entry.startsWith('the empty entry')) return 'empty';
+  return verb === 'put' && value !== '""' ? value : verb;
 }
 
 export class LogTable {
@@ -31,6 +22,8 @@ export class LogTable {
   constructor(run) {
     this.run = run;
     this.longest = run.states.flat().reduce((most, { last }) => Math.max(most, last), 1);
+    this.wide = this.longest <= MOST_CELLS && run.servers.length <= MOST_WIDE_ROWS;
+    byId('logs').classList.toggle('wide', this.wide);
     /** @type {(State | undefined)[]} by server */
     this.states = [];
     this.layout = '';
@@ -47,12 +40,11 @@ export class LogTable {
     if (layout === this.layout && states.every((state, i) => state === this.states[i])) return;
     [this.states, this.layout] = [states, layout];
 
-    const fitting = Math.min(MOST_CELLS, this.longest, Math.floor(room / NARROW_CELL));
-    const length = Math.max(FEWEST_CELLS, fitting);
+    const fitting = Math.floor(room / (this.wide ? WIDE_CELL : NARROW_CELL));
+    const length = Math.max(FEWEST_CELLS, Math.min(MOST_CELLS, this.longest, fitting));
     const newest = Math.max(1, ...states.map((state) => state?.last ?? 0));
     const last = blamed ? Math.max(blamed, Math.min(newest, blamed + (length >> 1))) : newest;
     const indexes = Array.from({ length }, (_, i) => Math.max(0, last - length) + 1 + i);
-    table.classList.toggle('wide', room / length >= WIDE_CELL && run.servers.length <= 7);
     table.replaceChildren();
     const head = append(table, 'tr');
     append(head, 'th', 'index').setAttribute('scope', 'row');

@@ -82,7 +82,11 @@ export function showTrace(run, current, choose) {
  */
 export function appendKey(parent, kind, text = BAR_STYLES[kind].meaning) {
   parent.append(' ');
-  const { style } = append(parent, 'span', text, 'key');
+  paintAs(append(parent, 'span', text, 'key'), kind);
+}
+
+/** @param {HTMLElement} element @param {Bar['kind']} kind */
+export function paintAs({ style }, kind) {
   style.background = BAR_STYLES[kind].pale;
   style.borderColor = BAR_STYLES[kind].strong;
 }

@@ -11,17 +11,20 @@ import { interpolate } from './axis.js';
  * A message that is played. It moves from `begin` to `end`, and is seen until `gone`, in motion.
  * @typedef {{message: Message, begin: number, end: number, gone: number}} Flight
  *
- * @typedef {{at: number, text: string, place: number}} Chapter a narration
+ * A narration. It appears at `place`, and the run goes on at `resumes`.
+ * @typedef {{at: number, text: string, place: number, resumes: number}} Chapter
  */
 
 // Seconds of playing.
 const [FLIGHT, ROUTINE_FLIGHT, LOSS, BETWEEN_EVENTS, AFTER_FAULT] = [0.8, 0.45, 0.45, 0.03, 0.7];
-export const ANSWER_SECONDS = 1.2;
+// How long an answer or an incident stands beside its server.
+export const REMARK_SECONDS = 1.4;
 const [SECONDS_PER_WORD, LEAST_READING] = [0.24, 1.5];
-// The run stands still for this share of the time that a narration takes to read.
-const READ_FIRST = 0.7;
-// Of the routine messages on a link, one is played in so many seconds.
-const ROUTINE_REST = 3;
+// The run stands still for this share of the time that a narration takes to read. If its events
+// would end before the rest of that time, they play more slowly, up to this factor.
+const [READ_FIRST, MOST_STRETCH] = [0.5, 1.8];
+// The least time of the run between two routine messages that are played on a link.
+const ROUTINE_REST = 140e6;
 // A run with more requests does not wait until each answer has been seen.
 const FEW_ANSWERS = 40;
 const NEVER_PLAYED = ['digest', 'ping', 'pong'];
@@ -30,7 +33,7 @@ const NEVER_PLAYED = ['digest', 'ping', 'pong'];
 const secondsFor = (time) => 0.55 * Math.log10(1 + time / 5e6);
 
 /** @param {RunEvent} event */
-export const isAction = ({ type }) => type === 'fault' || type === 'cause' || type === 'step';
+const isAction = ({ type }) => type === 'fault' || type === 'cause' || type === 'step';
 
 /**
  * Returns what happens at each time, in order.
@@ -61,25 +64,33 @@ class MessageChoice {
   /** @param {Run} run */
   constructor(run) {
     this.run = run;
-    /** @type {Map<string, number>} the motion at which each kind was last played on each link */
+    /** @type {Map<string, number>} the time at which each kind was last played on each link */
     this.played = new Map();
     /** @type {Set<string>} the links on which the answer to a played message is due */
     this.due = new Set();
+    this.since = run.begin;
+  }
+
+  /** Begins a new sample, which gets thinner as time passes. @param {number} time */
+  restart(time) {
+    this.played.clear();
+    this.since = time;
   }
 
   /**
-   * @param {Message} message @param {number} motion
+   * @param {Message} message
    * @param {boolean} prompted whether something else happens at its sender when it is sent
    */
-  takes(message, motion, prompted) {
-    const { kind, from, to, at, routine, failed } = message;
+  takes(message, prompted) {
+    const { kind, from, to, sent, at, routine, failed } = message;
     if (NEVER_PLAYED.includes(kind)) return false;
     const link = `${from} ${to}`;
-    const rested = motion - (this.played.get(`${link} ${kind}`) ?? -Infinity) > ROUTINE_REST;
+    const last = this.played.get(`${link} ${kind}`) ?? -Infinity;
+    const rested = sent - last > Math.max(ROUTINE_REST, 2 * (last - this.since));
     const wanted = kind === 'accept' ? this.due.delete(link) : rested || prompted;
     const hasEffect = !failed && this.run.stateAt(to, at)?.at === at;
     if (routine && !wanted && !hasEffect) return false;
-    this.played.set(`${link} ${kind}`, motion);
+    this.played.set(`${link} ${kind}`, sent);
     if (kind === 'heartbeat' && !failed) this.due.add(`${to} ${from}`);
     return true;
   }
@@ -89,20 +100,23 @@ export class Playback {
   /** @param {Run} run */
   constructor(run) {
     /** @type {Chapter[]} */
-    this.chapters = run.narration.map((narration) => ({ ...narration, place: 0 }));
+    this.chapters = run.narration.map((narration) => ({ ...narration, place: 0, resumes: 0 }));
     /** @type {Flight[]} */
     this.flights = [];
     // The three scales at the same points. They are linear in between.
     this.times = [run.begin];
     this.motions = [0];
     this.places = [0];
+    /** The last narration: its last point, and the place at which it has been read. */
+    this.reading = { point: 0, end: 0 };
     this.schedule(run);
     this.stops = this.findStops(run);
+    this.actions = run.events.filter(isAction);
     /** The places of the narrations, or else of the trace's actions. */
     this.parts =
       this.chapters.length > 0
         ? this.chapters.map(({ place }) => place)
-        : run.events.filter(isAction).map(({ at }) => this.placeOf(at));
+        : this.actions.map(({ at }) => this.placeOf(at));
   }
 
   get length() {
@@ -126,7 +140,7 @@ export class Playback {
     /** @type {Map<RunEvent, Flight>} */
     const flying = new Map();
     // No event happens before `ready`. No action, request or narration begins before `settled`.
-    let [ready, settled, read] = [0, 0, 0];
+    let [ready, settled] = [0, 0];
     let [previous, quietSince] = [run.begin, run.begin];
     for (const [time, { sent, events, chapters, changed }] of momentsOf(run, this.chapters)) {
       const news = events.filter(({ routine }) => !routine);
@@ -140,10 +154,10 @@ export class Playback {
       const acts = news.some((event) => isAction(event) || event.type === 'request');
       if (acts || chapters.length > 0 || time === run.end) motion = Math.max(motion, settled);
       for (const chapter of chapters) {
-        read = this.narrate(chapter, Math.max(previous, time - 0.5), motion, read);
+        this.narrate(chapter, Math.max(previous, time - 0.5), motion);
         motion += BETWEEN_EVENTS;
-        choice.played.clear();
       }
+      if (chapters.length > 0 || news.some(isAction)) choice.restart(time);
       this.addPoint(time, motion);
       for (const flight of arriving) {
         flight.end = motion;
@@ -152,32 +166,42 @@ export class Playback {
       }
       for (const message of sent) {
         const prompted = news.some(({ server }) => server === message.from);
-        if (!choice.takes(message, motion, prompted)) continue;
+        if (!choice.takes(message, prompted)) continue;
         const flight = this.launch(message, motion);
         if (message.at > time) flying.set(message, flight);
         if (message.failed) settled = Math.max(settled, flight.gone);
       }
       if (time > run.begin && news.some(isAction)) ready = settled = motion + AFTER_FAULT;
       if (run.calls.length <= FEW_ANSWERS && news.some(({ type }) => type === 'answer'))
-        settled = Math.max(settled, motion + ANSWER_SECONDS);
+        settled = Math.max(settled, motion + REMARK_SECONDS);
       previous = time;
     }
     this.addPoint(run.end, Math.max(this.lastMotion + BETWEEN_EVENTS, settled));
-    this.addPoint(run.end, this.lastMotion, Math.max(0, read - this.length));
+    this.finishReading();
   }
 
-  /**
-   * Stops for the rest of the last narration, which has been read at the place `read`, and for the
-   * beginning of this one. Returns the place at which this one has been read.
-   * @param {Chapter} chapter @param {number} time @param {number} motion @param {number} read
-   */
-  narrate(chapter, time, motion, read) {
-    const reading = LEAST_READING + SECONDS_PER_WORD * chapter.text.split(' ').length;
+  /** @param {Chapter} chapter @param {number} time @param {number} motion */
+  narrate(chapter, time, motion) {
+    const seconds = LEAST_READING + SECONDS_PER_WORD * chapter.text.split(' ').length;
     this.addPoint(time, motion);
-    this.addPoint(time, motion, Math.max(0, read - this.length));
+    this.finishReading();
     chapter.place = this.length;
-    this.addPoint(time, motion, READ_FIRST * reading);
-    return chapter.place + reading;
+    // The first one is on the page before the viewer presses Play.
+    this.addPoint(time, motion, chapter.place > 0 ? READ_FIRST * seconds : 0);
+    chapter.resumes = this.length;
+    this.reading = { point: this.places.length - 1, end: chapter.place + seconds };
+  }
+
+  /** Slows the events since the last narration, and then waits, until it has been read. */
+  finishReading() {
+    const { places, reading } = this;
+    if (this.length >= reading.end) return;
+    const first = places[reading.point];
+    const stretch = Math.min(MOST_STRETCH, (reading.end - first) / (this.length - first));
+    for (let i = reading.point; i < places.length; i++)
+      places[i] = first + stretch * (places[i] - first);
+    const time = this.times[this.times.length - 1];
+    this.addPoint(time, this.lastMotion, Math.max(0, reading.end - this.length));
   }
 
   /** Adds a flight with its earliest end. @param {Message} message @param {number} begin */

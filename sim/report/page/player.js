@@ -86,6 +86,7 @@ export class Player {
     if (this.frame) return this.goTo(this.place);
     const { length } = this.playback;
     if (this.place >= length) this.place = 0;
+    byId('player').scrollIntoView({ block: 'nearest' });
     let [last, told] = [performance.now(), 0];
     const advance = () => {
       const now = performance.now();
@@ -159,7 +160,7 @@ export class Player {
 
   showNarration() {
     const { run, playback, place } = this;
-    const { chapters } = playback;
+    const { chapters, actions } = playback;
     const begun = countWhile(chapters, (chapter) => chapter.place <= place);
     const chapter = chapters[begun - 1];
     const ended = place >= playback.length;
@@ -167,16 +168,26 @@ export class Player {
     const step = run.stepAt(Math.max(this.time, chapter?.at ?? 0));
     const words = step ? `${step.line ? `line ${step.line}: ` : ''}${step.text}` : '';
     byId('part').textContent = ended ? 'The end' : chapter ? `${begun} of ${chapters.length}` : '';
-    byId('line').textContent = chapter && !ended ? words : '';
-    this.renew('narration', ended ? 'end' : chapter ? begun : words, (box) => {
-      if (ended) {
-        append(box, 'p', run.about.headline, run.about.violated ? 'violated' : '');
-        if (!byId('ending').hidden)
-          append(append(box, 'p'), 'a', 'Read the conclusion').setAttribute('href', '#ending');
-      } else if (chapter) appendParagraphs(box, [chapter.text]);
-      else if (step) append(append(box, 'p'), 'code', words);
-      else append(box, 'p', 'The servers start.');
+    byId('line').textContent = words;
+    const held = chapter && place < chapter.resumes;
+    const left = held ? (chapter.resumes - place) / (chapter.resumes - chapter.place) : 0;
+    byId('reading').style.width = `${this.frame ? 100 * left : 0}%`;
+    const action = actions[countWhile(actions, ({ at }) => at <= this.time) - 1];
+    const last = action ? `At ${secondsOf(action.at, 3)}: ${action.label}` : 'No fault so far.';
+    this.renew('narration', ended ? 'end' : chapter ? begun : last, (box) => {
+      if (ended) this.appendEnd(box);
+      else if (chapter) appendParagraphs(box, [chapter.text]);
+      else append(box, 'p', last, 'action');
     });
+  }
+
+  /** @param {HTMLElement} box */
+  appendEnd(box) {
+    const { headline, violated } = this.run.about;
+    const paragraph = append(box, 'p');
+    append(paragraph, 'span', `${headline}. `, violated ? 'violated' : '');
+    if (!byId('ending').hidden)
+      append(paragraph, 'a', 'Read the conclusion').setAttribute('href', '#ending');
   }
 
   showCalls() {
@@ -186,8 +197,8 @@ export class Player {
     this.renew('calls', [count, calls.map(({ end }) => end <= time)], (list) => {
       for (const { asked, answer, kind, end, events } of calls) {
         const item = append(list, 'li');
-        append(item, 'span', `${nameOf(events[0].server)} `, 'where');
-        append(item, 'code', asked);
+        append(item, 'span', `at ${nameOf(events[0].server)} `, 'where');
+        append(item, 'code', asked).title = asked;
         if (end <= time) appendKey(item, kind, answer);
         else appendKey(item, 'waiting');
       }

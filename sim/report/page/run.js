@@ -232,19 +232,14 @@ function* stepsOf({ steps, texts }) {
 }
 
 /**
- * Returns each "FROM TO" in a text such as "n1, n2 cut from n3; n4 cannot send to n5".
+ * Returns "A B" and "B A" for each link in a text like "n1, n2 cut from n3; n4 cannot send to n5".
  * @param {string} text
  */
 function cutLinksIn(text) {
   const links = new Set();
-  for (const [, left, verb, right] of text.matchAll(/([^;]+) (cut from|cannot send to) ([^;]+)/g)) {
-    const [senders, receivers] = [left, right].map((names) => names.match(/\d+/g) ?? []);
-    for (const from of senders) {
-      for (const to of receivers) {
-        links.add(`${+from - 1} ${+to - 1}`);
-        if (verb === 'cut from') links.add(`${+to - 1} ${+from - 1}`);
-      }
-    }
+  for (const [, ...sides] of text.matchAll(/([^;]+) (?:cut from|cannot send to) ([^;]+)/g)) {
+    const [left, right] = sides.map((names) => (names.match(/\d+/g) ?? []).map((n) => +n - 1));
+    for (const a of left) for (const b of right) links.add(`${a} ${b}`).add(`${b} ${a}`);
   }
   return links;
 }
@@ -343,6 +338,16 @@ export class Run {
     }
     return horizon;
   }
+}
+
+/** Returns 0 if the log has no such entry. @param {State} state @param {number} index */
+export function termAt(state, index) {
+  if (index <= state.base || index > state.last) return 0;
+  const runs = state.terms
+    .trim()
+    .split(' ')
+    .map((run) => run.split(':').map(Number));
+  return runs.filter(([, first]) => first <= index).at(-1)?.[0] ?? 0;
 }
 
 /** @param {RunEvent} event @param {number[]} horizon from Run.causalPast() */

@@ -1,18 +1,19 @@
 // Shows the servers in a ring at one moment, with their links, messages and clients.
-import { BAR_STYLES } from './clients.js';
 import { colourOf } from './diagram.js';
-import { append, byId } from './panels.js';
-import { ANSWER_SECONDS } from './playback.js';
-import { countWhile, millisBetween, nameOf } from './run.js';
+import { append, byId, paintAs } from './panels.js';
+import { REMARK_SECONDS } from './playback.js';
+import { countWhile, millisBetween, nameOf, termAt } from './run.js';
 
 /** @import {Flight, Playback} from './playback.js' */
-/** @import {Message, Run, State} from './run.js' */
+/** @import {Bar, Message, Run, RunEvent, State} from './run.js' */
 /** @typedef {{x: number, y: number}} Point */
 
 // With more servers they are small, and with more messages those are dots.
 const [MOST_LARGE_SERVERS, MOST_NAMED_MESSAGES, MOST_MESSAGES] = [7, 14, 80];
 // Pixels between a link and the messages of each direction.
 const KEEP_RIGHT = 9;
+// A message that takes this time says how long it takes.
+const SLOW = 50e6;
 const ANSWERS = /^(pre-vote|vote|reject|not-member|.*accept|.*-reply)$/;
 const stillness = matchMedia('(prefers-reduced-motion: reduce)');
 
@@ -23,12 +24,12 @@ function shortLabelOf({ kind, label, sent, at, failed }) {
     .replace(' granted', ' \u2713')
     .replace(' refused', ' \u2717')
     .replace(/#(\d+) (\d+) entries/, (_, first, count) => `#${first}\u2013${+first + +count - 1}`);
-  const short = kind.includes('vote') ? words.replace(/ #\d+/, '') : words;
-  return at - sent < 1e7 || failed ? short : `${short}, ${millisBetween(sent, at)}`;
+  const short = /vote|heartbeat/.test(kind) ? words.replace(/ #\d+/, '') : words;
+  return at - sent < SLOW || failed ? short : `${short}, ${millisBetween(sent, at)}`;
 }
 
 /** @param {State} state */
-export const conditionOf = ({ role, trouble }) =>
+const conditionOf = ({ role, trouble }) =>
   trouble && role !== 'down' ? `${role}, ${trouble}` : role;
 
 /**
@@ -68,6 +69,11 @@ export class Scene {
     this.large = run.servers.length <= MOST_LARGE_SERVERS;
     this.element.classList.toggle('crowded', !this.large);
     this.timeouts = timeoutsOf(run);
+    const incidents = run.events.filter(({ type }) => type === 'incident');
+    this.incidents = run.states.map((_, i) => incidents.filter(({ server }) => server === i));
+    this.configurations = [...run.entries]
+      .filter(([, text]) => text.startsWith('voters '))
+      .map(([key, text]) => ({ index: +key.split(' ')[0], term: +key.split(' ')[1], text }));
     /** @type {Point[]} by server */
     this.points = [];
     this.radius = 0;
@@ -83,7 +89,7 @@ export class Scene {
     const ys = angles.map((angle) => -Math.cos(angle));
     const [top, bottom] = [Math.min(...ys), Math.max(...ys)];
     // Clients need room above and below the ring.
-    const [above, below] = [this.radius + 36, this.radius + 48];
+    const [above, below] = [this.radius + 36, this.radius + 62];
     const tall = (height - above - below) / Math.max(1.5, bottom - top);
     const wide = Math.min(1.4 * tall, width / 2 - (this.large ? 48 : 22));
     const middle = (height + above - below - tall * (top + bottom)) / 2;
@@ -109,7 +115,8 @@ export class Scene {
     this.drawLinks(states.map(({ server }) => server), cut);
     for (const flight of flights) this.drawFlight(flight, motion, named.length);
     for (const { server, state } of states) this.drawServer(server, state, time);
-    this.drawClients(time, motion);
+    this.drawRemarks(states, time, motion);
+    byId('members').textContent = this.membersOf(states.map(({ state }) => state));
     const sentences = [
       ...states.map(({ server, state }) => `${nameOf(server)}: ${conditionOf(state)}`),
       ...(cut?.text ? [cut.text] : []),
@@ -118,22 +125,39 @@ export class Scene {
     this.element.setAttribute('aria-label', sentences.join('. '));
   }
 
+  /** Returns the newest configuration in the newest log, if they change. @param {State[]} states */
+  membersOf(states) {
+    const newest = states.sort((a, b) => a.term - b.term || a.last - b.last).at(-1);
+    if (!newest || this.configurations.length < 2) return '';
+    const held = this.configurations.filter(
+      ({ index, term }) => index <= newest.base || termAt(newest, index) === term,
+    );
+    return held.at(-1)?.text ?? '';
+  }
+
+  /** @param {number} server @param {number} time @returns {RunEvent | undefined} the last one */
+  incidentAt(server, time) {
+    const incidents = this.incidents[server];
+    return incidents[countWhile(incidents, ({ at }) => at <= time) - 1];
+  }
+
   /** @param {number[]} servers @param {Run['cuts'][number] | undefined} cut */
   drawLinks(servers, cut) {
     const { points } = this;
     const paths = { links: '', 'cut-links': '' };
+    const isCut = (/** @type {number} */ a, /** @type {number} */ b) => cut?.links.has(`${a} ${b}`);
     for (const a of servers) {
-      for (const b of servers.filter((other) => other > a)) {
-        const broken = cut?.links.has(`${a} ${b}`) || cut?.links.has(`${b} ${a}`);
-        paths[broken ? 'cut-links' : 'links'] += lineOf(points[a], points[b]);
-      }
+      for (const b of servers.filter((other) => other > a))
+        paths[isCut(a, b) ? 'cut-links' : 'links'] += lineOf(points[a], points[b]);
     }
     for (const [id, path] of Object.entries(paths)) byId(id).setAttribute('d', path);
-    // Servers that are cut off together share an island.
-    const off = cut?.cutOff ?? [];
-    const islands = off.flatMap((a) =>
-      off.filter((b) => !cut?.links.has(`${a} ${b}`)).map((b) => lineOf(points[a], points[b])),
+    // Servers that are cut off together from all others share an island.
+    const [rest, off] = [false, true].map((wanted) =>
+      servers.filter((server) => cut?.cutOff.includes(server) === wanted),
     );
+    const islands = off
+      .filter((a) => rest.every((b) => isCut(a, b)))
+      .flatMap((a) => off.filter((b) => !isCut(a, b)).map((b) => lineOf(points[a], points[b])));
     byId('islands').setAttribute('d', islands.join(''));
     byId('cut').textContent = cut?.text ?? '';
   }
@@ -143,12 +167,14 @@ export class Scene {
     const { role, term, trouble } = state;
     const disc = append(byId('actors'), 'div', '', `server ${role}`);
     moveTo(disc, this.points[server]);
-    disc.classList.toggle('troubled', trouble !== '' && role !== 'down');
+    // A server takes no part in Raft while it repairs its disk.
+    const repairs = role === 'down' && this.incidentAt(server, time)?.text.endsWith('for help');
+    disc.classList.toggle('troubled', repairs || (trouble !== '' && role !== 'down'));
     disc.style.setProperty('--strong', colourOf(term));
     disc.style.setProperty('--pale', colourOf(term, true));
     append(disc, 'b', nameOf(server));
     append(disc, 'span', `term ${term}`, 'term');
-    append(disc, 'span', conditionOf(state), 'role');
+    append(disc, 'span', repairs ? 'repairing' : conditionOf(state), 'role');
     const timeouts = this.timeouts[server];
     const timeout = timeouts[countWhile(timeouts, ({ end }) => end <= time)];
     if (!timeout || timeout.at > time || role === 'down') return;
@@ -164,18 +190,20 @@ export class Scene {
     const [a, b] = [this.points[from], this.points[to]];
     const length = Math.max(1, Math.hypot(b.x - a.x, b.y - a.y));
     const [dx, dy] = [(b.x - a.x) / length, (b.y - a.y) / length];
-    const way = this.radius + share * (length - 2 * this.radius);
+    const rim = Math.min(this.radius + 8, length / 3);
+    const way = rim + share * (length - 2 * rim);
     return { x: a.x + dx * way - dy * KEEP_RIGHT, y: a.y + dy * way + dx * KEEP_RIGHT };
   }
 
   /** @param {Flight} flight @param {number} motion @param {number} crowd */
   drawFlight({ message, begin, end }, motion, crowd) {
-    const { kind, term, routine, failed } = message;
+    const { kind, term, routine, failed, sent, at } = message;
     const lost = failed && motion > end - 1e-6;
-    const whole = !failed ? 1 : message.at > message.sent ? 0.85 : 0.5;
+    const whole = !failed ? 1 : at > sent ? 0.8 : 0.5;
     const moved = Math.min(1, (motion - begin) / (end - begin));
     const point = this.pointOn(message, stillness.matches ? 0.5 : whole * moved);
-    const dot = (routine && !kind.includes('vote')) || crowd > MOST_NAMED_MESSAGES;
+    const idle = routine && (kind === 'heartbeat' || kind === 'accept') && at - sent < SLOW;
+    const dot = idle || crowd > MOST_NAMED_MESSAGES;
     const pill = append(byId('actors'), 'div', dot ? '' : shortLabelOf(message), 'message');
     pill.classList.toggle('answer', ANSWERS.test(kind));
     pill.classList.toggle('lost', lost);
@@ -188,31 +216,37 @@ export class Scene {
   }
 
   /**
-   * Shows at each server its newest answer, or else its newest open request.
-   * @param {number} time @param {number} motion
+   * Shows at each server its newest answer, or else its newest open request, or else what has just
+   * happened to it. A server that is down keeps the reason.
+   * @param {{server: number, state: State}[]} states @param {number} time @param {number} motion
    */
-  drawClients(time, motion) {
-    const { run, playback, element } = this;
-    const recent = playback.timeOf(motion - ANSWER_SECONDS);
-    const calls = run.calls.filter(({ at, end }) => at <= time && end >= recent);
-    for (const server of run.servers) {
+  drawRemarks(states, time, motion) {
+    const recent = this.playback.timeOf(motion - REMARK_SECONDS);
+    const calls = this.run.calls.filter(({ at, end }) => at <= time && end >= recent);
+    for (const { server, state } of states) {
       const own = calls.filter(({ events }) => events[0].server === server);
       const open = own.filter(({ end, kind }) => end > time || kind === 'waiting');
-      const call = own.filter((each) => !open.includes(each)).at(-1) ?? open.at(-1);
-      if (!call) continue;
-      const waits = open.includes(call);
-      const more = waits && open.length > 1 ? ` (+${open.length - 1})` : '';
-      const text = waits ? call.asked + more : call.answer;
-      const bubble = append(byId('actors'), 'div', text, 'client');
-      const { pale, strong } = BAR_STYLES[waits ? 'waiting' : call.kind];
-      Object.assign(bubble.style, { background: pale, borderColor: strong });
-      const { x, y } = this.points[server];
-      const half = bubble.offsetWidth / 2 + 2;
-      const below = y > element.clientHeight * 0.55;
-      moveTo(bubble, {
-        x: Math.max(half, Math.min(element.clientWidth - half, x)),
-        y: y + (below ? this.radius + (this.large ? 30 : 16) : -this.radius - 20),
-      });
+      const answered = own.filter((each) => !open.includes(each)).at(-1);
+      const incident = this.incidentAt(server, time);
+      const more = open.length > 1 ? ` (+${open.length - 1})` : '';
+      if (answered) this.drawRemark(server, answered.answer, answered.kind);
+      else if (open.length > 0) this.drawRemark(server, open.at(-1)?.asked + more, 'waiting');
+      else if (incident && (incident.at > recent || state.role === 'down'))
+        this.drawRemark(server, incident.label ?? '');
     }
+  }
+
+  /** @param {number} server @param {string} text @param {Bar['kind']} [kind] of a request */
+  drawRemark(server, text, kind) {
+    const { clientWidth, clientHeight } = this.element;
+    const box = append(byId('actors'), 'div', text, kind ? 'client' : 'incident');
+    if (kind) paintAs(box, kind);
+    const { x, y } = this.points[server];
+    const half = box.offsetWidth / 2 + 2;
+    const below = y > clientHeight * 0.55;
+    moveTo(box, {
+      x: Math.max(half, Math.min(clientWidth - half, x)),
+      y: y + (below ? this.radius + (this.large ? 30 : 16) : -this.radius - 20),
+    });
   }
 }
