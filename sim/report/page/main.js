@@ -71,7 +71,7 @@ function select(event, step) {
 /** Marks the last event that the player has shown. @param {number} time */
 function followPlayer(time) {
   const event = view.events[Math.max(0, countWhile(view.events, ({ at }) => at <= time) - 1)];
-  if (event && event !== view.selected) mark(event, run.stepAt(time));
+  if (event) mark(event, run.stepAt(time));
 }
 
 /** Selects an event, except in the player. @param {RunEvent} event @param {Step} [step] */

@@ -51,7 +51,12 @@ function momentsOf(run, chapters) {
     return moment;
   };
   at(run.end);
-  for (const message of run.messages) at(message.sent).sent.push(message);
+  for (const message of run.messages) {
+    // A message has the last time of its microsecond, in which its sender may have crashed.
+    const sender = run.stateAt(message.from, message.sent);
+    const crashed = sender?.role === 'down' && message.sent - sender.at < 1e3;
+    at(crashed ? Math.max(run.begin, sender.at - 1) : message.sent).sent.push(message);
+  }
   for (const event of run.events) at(event.at).events.push(event);
   for (const chapter of chapters) at(chapter.at).chapters.push(chapter);
   for (const server of run.servers)
@@ -69,6 +74,8 @@ class MessageChoice {
     /** @type {Set<string>} the links on which the answer to a played message is due */
     this.due = new Set();
     this.since = run.begin;
+    /** Of the messages that matter, the one that arrives last. */
+    this.latest = { sent: 0, at: 0 };
   }
 
   /** Begins a new sample, which gets thinner as time passes. @param {number} time */
@@ -86,11 +93,15 @@ class MessageChoice {
     if (NEVER_PLAYED.includes(kind)) return false;
     const link = `${from} ${to}`;
     const last = this.played.get(`${link} ${kind}`) ?? -Infinity;
-    const rested = sent - last > Math.max(ROUTINE_REST, 2 * (last - this.since));
+    // The viewer should see that heartbeats go on while a slow message is on its way.
+    const { latest } = this;
+    const rest = sent < latest.at ? (latest.at - latest.sent) / 5 : 2 * (last - this.since);
+    const rested = sent - last > Math.max(ROUTINE_REST, rest);
     const wanted = kind === 'accept' ? this.due.delete(link) : rested || prompted;
     const hasEffect = !failed && this.run.stateAt(to, at)?.at === at;
     if (routine && !wanted && !hasEffect) return false;
     this.played.set(`${link} ${kind}`, sent);
+    if (!routine && at > latest.at) this.latest = message;
     if (kind === 'heartbeat' && !failed) this.due.add(`${to} ${from}`);
     return true;
   }
@@ -185,9 +196,10 @@ export class Playback {
     const seconds = LEAST_READING + SECONDS_PER_WORD * chapter.text.split(' ').length;
     this.addPoint(time, motion);
     this.finishReading();
-    chapter.place = this.length;
-    // The first one is on the page before the viewer presses Play.
-    this.addPoint(time, motion, chapter.place > 0 ? READ_FIRST * seconds : 0);
+    // That of the first step is on the page before the viewer presses Play.
+    const opens = chapter === this.chapters[0] && time - this.times[0] < 1e3;
+    chapter.place = opens ? 0 : this.length;
+    this.addPoint(time, motion, opens ? 0 : READ_FIRST * seconds);
     chapter.resumes = this.length;
     this.reading = { point: this.places.length - 1, end: chapter.place + seconds };
   }

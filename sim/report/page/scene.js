@@ -195,15 +195,15 @@ export class Scene {
     return { x: a.x + dx * way - dy * KEEP_RIGHT, y: a.y + dy * way + dx * KEEP_RIGHT };
   }
 
-  /** @param {Flight} flight @param {number} motion @param {number} crowd */
+  /** @param {Flight} flight @param {number} motion @param {number} crowd without routine */
   drawFlight({ message, begin, end }, motion, crowd) {
     const { kind, term, routine, failed, sent, at } = message;
     const lost = failed && motion > end - 1e-6;
     const whole = !failed ? 1 : at > sent ? 0.8 : 0.5;
     const moved = Math.min(1, (motion - begin) / (end - begin));
     const point = this.pointOn(message, stillness.matches ? 0.5 : whole * moved);
-    const idle = routine && (kind === 'heartbeat' || kind === 'accept') && at - sent < SLOW;
-    const dot = idle || crowd > MOST_NAMED_MESSAGES;
+    const idle = routine && (kind === 'heartbeat' || kind === 'accept');
+    const dot = (idle && (at - sent < SLOW || crowd > 0)) || crowd > MOST_NAMED_MESSAGES;
     const pill = append(byId('actors'), 'div', dot ? '' : shortLabelOf(message), 'message');
     pill.classList.toggle('answer', ANSWERS.test(kind));
     pill.classList.toggle('lost', lost);
