@@ -31,7 +31,8 @@ cmd_format() {
 }
 
 lint_python() {
-  install_missing flake8 mypy
+  # mypy reads the types of MkDocs.
+  install_missing flake8 mkdocs mypy
   # black's style conflicts with E203.
   linted_sources '*.py' | with_files $python -m flake8 --max-line-length 100 --extend-ignore E203
   linted_sources '*.py' ':!tests/' | with_files $python -m mypy --strict --cache-dir build-tidy/mypy

@@ -17,6 +17,7 @@ readonly etcd_packages=(
   etcd-client etcd-server golang-etcd-server-dev golang-go jq python3-etcd3gw python3-oslotest
   python3-requests
 )
+readonly site_packages=(mkdocs mkdocs-material python3-cmarkgfm python3-pygments)
 readonly other_programs=(
   caddy chromium clang-19 clang-tidy-19 debhelper dnsmasq-base haproxy lintian man-db nginx
   prometheus systemd
@@ -82,7 +83,8 @@ install_npm_packages() {
 }
 
 install_other_programs() {
-  install_missing "${test_packages[@]}" "${etcd_packages[@]}" "${other_programs[@]}"
+  install_missing "${test_packages[@]}" "${etcd_packages[@]}" "${site_packages[@]}" \
+    "${other_programs[@]}"
   command -v kubectl >/dev/null || install_missing kubernetes-client
   install_npm_packages
 }

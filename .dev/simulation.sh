@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154  # packages.sh has the lists of packages
+# shellcheck shell=bash disable=SC2154  # dev and packages.sh set these variables
 # Searches for bugs with the simulator, the property tests and the fuzzers.
 
 # simulate_profiles FIRST_SEED: gives each profile other seeds, since a seed also selects the
@@ -32,16 +32,29 @@ report_branches() {
     /usr/bin/python3 .dev/rare_branches.py
 }
 
+# run_simulator COMMAND [ARGUMENT...]: relative paths start where ./dev was called.
+run_simulator() {
+  local build=$PWD/build
+  case $* in
+    help) set -- --help ;;
+    lessons) set -- lessons "$build/lessons" ;;
+  esac
+  cd "$users_directory" || exit
+  exec "$build/anchor-sim" "$@"
+}
+
 cmd_sim() {
   if [[ ${1:-} == --branches ]]; then
     report_branches "${@:2}"
     return
   fi
-  build release anchor-sim
+  # Standard output belongs to the simulator, which may print a trace or JSON.
+  build release anchor-sim >&2
   case $* in
     --profiles*) simulate_profiles "${*:2}" ;;
-    '') exec build/anchor-sim swarm --budget 60s ;;
-    *) exec build/anchor-sim swarm "$@" ;;
+    '') run_simulator swarm --budget 60s ;;
+    -*) run_simulator swarm "$@" ;;
+    *) run_simulator "$@" ;;
   esac
 }
 

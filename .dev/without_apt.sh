@@ -34,6 +34,8 @@ declare -rA sign_of=(
   [linux-perf]='program perf' [python3-yaml]='python yaml' [xz-utils]='program xz'
   [systemd-container]='program systemd-nspawn'
   [binutils-aarch64-linux-gnu]='program aarch64-linux-gnu-addr2line'
+  [mkdocs-material]=optional [python3-cmarkgfm]='python cmarkgfm'
+  [python3-pygments]='python pygments'
   [libsystemd-dev]='module libsystemd'
   [golang-etcd-server-dev]='file /usr/share/gocode/src/go.etcd.io/etcd'
 )

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks the references to the manual:
+# Checks the references to the manual, as a test and for ./dev docs:
 #   - every relative link in a Markdown file resolves, including its #anchor;
 #   - every path under docs/ that any text file names exists, including its #anchor;
 #   - the index lists every page, and the index of decisions every decision.
@@ -56,6 +56,8 @@ links() {
 named_paths() {
   grep -IHnoE '[[:alnum:]_.:/-]*\bdocs/[[:alnum:]_./*#-]*' "${files[@]}" | awk -F : '
     /:\/\// && $NF !~ /\.md/ { next }
+    # A new clone lacks what npm installs.
+    /node_modules/ { next }
     {
       match($NF, /(tests\/)?docs\/.*/)
       path = substr($NF, RSTART)
