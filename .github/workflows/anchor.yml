@@ -24,6 +24,7 @@ jobs:
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4
+      - run: ./dev docs
       - run: ./dev test
       - run: ./dev sim --profiles 1000
 
@@ -31,10 +32,11 @@ jobs:
     if: startsWith(github.ref, 'refs/tags/')
     needs: test
     runs-on: ubuntu-latest
-    timeout-minutes: 180
+    timeout-minutes: 360
     container:
-      # This image has git, without which the checkout would be no clone.
-      image: buildpack-deps:trixie-scm
+      # This image has git, without which the checkout would be no clone. It is Debian 12, because
+      # the tests build the last release here, and then run it on that system.
+      image: buildpack-deps:bookworm-scm
       options: --privileged --init
     env:
       GIT_CONFIG_COUNT: '1'
@@ -44,7 +46,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
-      - run: ./dev release
+      - run: ./dev release --test
       - uses: actions/upload-artifact@v4
         with:
           name: release

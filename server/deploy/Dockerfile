@@ -5,7 +5,7 @@ FROM debian:12-slim
 COPY anchor_*.deb /tmp/
 # The user has a fixed number, so that volumes stay usable with later images.
 # In Kubernetes, the chart's hook needs nslookup, and the probes need wget.
-RUN rm -f /tmp/anchor_*~deb13_*.deb \
+RUN rm -f /tmp/anchor_*deb13_*.deb \
  && groupadd --gid 10001 anchor \
  && useradd --uid 10001 --gid 10001 --no-log-init --home-dir /var/lib/anchor \
       --shell /usr/sbin/nologin anchor \

@@ -35,5 +35,7 @@ if ! BUILD_DIRECTORY=$build DEB_RULES_REQUIRES_ROOT=no debian/rules binary >../l
   exit 1
 fi
 rm -f "$output"/anchor_*.deb
-mv ../anchor*.deb "$output"
+# GitHub replaces "~" in the names of a release's files, which SHA256SUMS would then not match.
+cd ..
+for file in anchor*.deb; do mv "$file" "$output/${file//\~/.}"; done
 ls "$output"/anchor_*.deb

@@ -7,7 +7,7 @@ cd "$release"
 
 expected_files() {
   local architecture name
-  printf '%s\n' LIBRARIES.txt "anchor-$version.tgz"
+  printf '%s\n' LIBRARIES.txt "anchor-$version"{.tgz,-gpl-sources.tar}
   basename --multiple "$(package_file 12)" "$(package_file 13)" | sed 'p; s/^anchor/&-dbgsym/'
   for architecture in "${architectures[@]}"; do
     printf '%s\n' "$(top_directory "$architecture")"{.tar.gz,-debug.tar.xz}
@@ -20,6 +20,8 @@ files=$(find . -mindepth 1 ! -name SHA256SUMS -printf '%P\n' | sort)
 prints '' comm -23 <(expected_files | sort) <(echo "$files")
 quietly diff <(echo "$files") <(cut -c 67- SHA256SUMS | sort)
 quietly sha256sum --check --strict SHA256SUMS
+# GitHub renames a file with other characters.
+prints '' sed '/^[[:alnum:]][[:alnum:]._+-]*$/d' <(echo "$files")
 
 step "each archive has one top directory, and files that all may read and only root may write"
 for architecture in "${architectures[@]}"; do
@@ -38,3 +40,13 @@ while read -r package licence _; do
     $1 == name { listed = 1; if ($3 !~ /[0-9]\.[0-9]/ || $4 != licence) wrong = 1 }
     END { exit !listed || wrong }' LIBRARIES.txt
 done < <(grep -v '^#' "$repository/server/deploy/release/libraries.txt")
+
+step "the sources of BusyBox and of each library under the LGPL have the listed versions"
+sources=anchor-$version-gpl-sources
+prints '*BusyBox [0-9]*' cat LIBRARIES.txt
+while read -r name source_version; do
+  # A file's name lacks the epoch.
+  quietly tar -tf "$sources.tar" "$sources/${name}_${source_version#*:}.dsc"
+  quietly tar -tf "$sources.tar" --wildcards "$sources/${name}_*.orig.tar.*"
+done < <(awk '$4 ~ /^LGPL-/ { print $2, $3 }' LIBRARIES.txt
+  sed -nE 's/.* BusyBox ([0-9][^,]*),.*/busybox \1/p' LIBRARIES.txt)

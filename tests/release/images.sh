@@ -127,6 +127,9 @@ check_system() {
   prints 'uid=10001(anchor) gid=10001(anchor)*' in_container /usr/bin/id
   prints written in_container /bin/sh -c 'echo written >/tmp/file; read -r a </tmp/file; echo $a'
   prints '[1-9][0-9][0-9]' in_container /bin/grep -c BEGIN /etc/ssl/certs/ca-certificates.crt
+  quietly in_container /bin/grep -i 'GPL' /usr/share/doc/busybox/copyright
+  quietly in_container /bin/grep "anchor-$version-gpl-sources.tar" \
+    /usr/share/doc/anchor/LIBRARIES.txt
   applets=$(in_container /bin/busybox --list)
   prints '' comm -23 <(find "$rootfs/usr/bin" -lname busybox -printf '%f\n' | sort) \
     <(sort <<<"$applets")

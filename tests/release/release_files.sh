@@ -26,7 +26,7 @@ image_file() {
 
 # package_file 12|13
 package_file() {
-  ls "$release/anchor_$version"+*"~deb$1_amd64.deb"
+  ls "$release/anchor_$version"+*".deb$1_amd64.deb"
 }
 
 # unpack ARCHITECTURE DIRECTORY: puts bin/ and the archive's other contents into the directory.

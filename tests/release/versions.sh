@@ -34,7 +34,7 @@ for architecture in "${architectures[@]}"; do
   for name in "${images[@]}"; do
     prints "$version" label "$name" "$architecture" version
     prints "$commit" label "$name" "$architecture" revision
-    prints MIT label "$name" "$architecture" licenses
+    prints 'MIT AND GPL-2.0-only AND *LGPL-2.1-or-later*' label "$name" "$architecture" licenses
   done
 done
 

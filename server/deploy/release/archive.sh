@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # archive.sh ARCHITECTURE OUTPUT_DIRECTORY: builds the static programs in a builder of Debian 13,
-# and makes their archive, that of their debug symbols, and the images.
+# and makes their archive, that of their debug symbols, and the images. Also fetches the sources
+# that must be published with them.
 set -euo pipefail
 umask 022
 readonly architecture=$1 output=$2
@@ -41,3 +42,4 @@ pack "$work/programs" | gzip --no-name >"$output/$name.tar.gz"
 pack "$work/symbols" | xz -2 >"$output/$name-debug.tar.xz"
 cp "$top/LIBRARIES.txt" "$output/LIBRARIES-$architecture.txt"
 "$here/images.sh" "$top" /usr/bin/busybox "$architecture" "$output"
+"$here/gpl_sources.sh" "$architecture" "$output/sources-$architecture"

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # images.sh PROGRAMS_DIRECTORY BUSYBOX ARCHITECTURE OUTPUT_DIRECTORY: makes the images anchor and
-# anchor-etcd from an unpacked release archive and a static busybox. They have the paths and
-# settings of ../Dockerfile and ../Dockerfile.etcd. Runs none of these programs, and needs no root.
+# anchor-etcd from an unpacked release archive and the program of Debian's busybox-static. They have
+# the paths and settings of ../Dockerfile and ../Dockerfile.etcd. Runs none of these programs, and
+# needs no root.
 # Needs the packages umoci, jq, ca-certificates and ncurses-base.
 set -euo pipefail
 umask 022
@@ -65,7 +66,7 @@ add_anchor() {
 
 # add_licences ROOT
 add_licences() {
-  local doc=$1/usr/share/doc package file
+  local doc=$1/usr/share/doc package
   install -D -m 644 -t "$doc/anchor" "$programs/LICENSE" "$programs/LIBRARIES.txt"
   [[ ! -d $programs/share/doc/anchor/libraries ]] ||
     cp -r "$programs/share/doc/anchor/libraries" "$doc/anchor/"
@@ -74,9 +75,16 @@ add_licences() {
   done
   install -D -m 644 -t "$1/usr/share/common-licenses" /usr/share/common-licenses/{GPL-2,MPL-2.0}
   # These files of Debian's package name busybox's licence and the version of its sources.
-  for file in "${busybox%/*}"/../{,usr/}share/doc/busybox-static/{copyright,changelog.Debian.gz}; do
-    [[ ! -f $file ]] || install -D -m 644 -t "$doc/busybox" "$file"
-  done
+  install -D -m 644 -t "$doc/busybox" \
+    "${busybox%/*}"/../share/doc/busybox-static/{copyright,changelog.Debian.gz}
+}
+
+# Prints the licences of anchor, BusyBox, the CAs and the libraries, as an expression of SPDX.
+licence_expression() {
+  {
+    printf '%s\n' MIT GPL-2.0-only MPL-2.0
+    awk '!/^#/ { print $2 }' "$repository/server/deploy/release/libraries.txt"
+  } | awk '!seen[$0]++' | paste -sd ' ' | sed 's/ / AND /g; s/+/ WITH /g'
 }
 
 # make_image NAME DESCRIPTION SETTINGS...: packs the shared layer and $work/NAME.tar. The settings
@@ -93,7 +101,7 @@ make_image() {
   umoci config "${image[@]}" --no-history --created "$created" --os linux \
     --architecture "$architecture" "$label.title=$name" "$label.description=$2" \
     "$label.version=$version" "$label.revision=$revision" "$label.created=$created" \
-    "$label.licenses=MIT" \
+    "$label.licenses=$(licence_expression)" \
     --config.env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "${@:3}"
   umoci gc --layout "$layout"
   name_image "$layout" "$name:$version"

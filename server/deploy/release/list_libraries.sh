@@ -42,6 +42,11 @@ while read -r package licence _; do
   printf '%-21s %-15s %-33s %s\n' "${package%-dev}" "$name" "$version" "${licence/+/ WITH }"
 done <<<"$table"
 version=$(dpkg-query --show --showformat '${source:Version}' "busybox-static:$architecture")
-printf '\nThe images also contain BusyBox %s, under GPL-2.0-only.\n' "$version"
+cat <<END
+
+The images also contain BusyBox $version, under GPL-2.0-only. Its copyright notice is in
+/usr/share/doc/busybox there. The source code of BusyBox and of the libraries under the LGPL is
+published with this release, as anchor-$(.dev/version.sh)-gpl-sources.tar.
+END
 # The notices refer to these texts.
 cp /usr/share/common-licenses/{Apache-2.0,GPL-2,GPL-3,LGPL-2.1,LGPL-3} "$licences"

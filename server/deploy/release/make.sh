@@ -45,6 +45,12 @@ cd "$files"
 # A line that differs between the architectures appears twice.
 awk 'NR == FNR || !($0 in seen); { seen[$0] }' LIBRARIES-{amd64,arm64}.txt >LIBRARIES.txt
 rm LIBRARIES-*.txt
+# The names of Debian's source files may contain "~", so they are published within an archive.
+sources=anchor-$("$builder/anchor/.dev/version.sh")-gpl-sources
+mv sources-amd64 "$sources"
+cp sources-arm64/* "$sources"
+tar --create --file "$sources.tar" --sort=name --owner=0 --group=0 --numeric-owner "$sources"
+rm -r "$sources" sources-arm64
 sums=$(sha256sum -- *)
 echo "$sums" >SHA256SUMS
 chown --recursive --reference "$repository" .
