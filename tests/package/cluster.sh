@@ -25,7 +25,7 @@ install_cmake() {
   DESTDIR=$work/db$1 CMAKE_INSTALL_ALWAYS=1 quietly \
     cmake --install "$build" --prefix /usr/local --component runtime
   install -D "$build/install_manifest_runtime.txt" "$work/db$1/build/install_manifest.txt"
-  follow "$1" "Installing with CMake"
+  follow "$1" "Registering the service"
 }
 
 upgrade_deb() {
@@ -43,7 +43,10 @@ upgrade_cmake() {
 }
 
 remove_cmake() {
-  follow "$1" "Removing what CMake installed"
+  local commands
+  mapfile -t commands < <(documented "Removing the archive's files")
+  commands[1]=$(documented "Removing what CMake installed")
+  run "$1" "$(printf '%s\n' "${commands[@]}")"
 }
 
 # --- The steps ----------------------------------------------------------------------------------

@@ -12,6 +12,7 @@ source "$here/../package/operations.sh"
 install_archive() {
   tar -xf "$release/$(top_directory amd64).tar.gz" -C "$work/db$1"
   follow "$1" "The archive as a service" "/$(top_directory amd64)"
+  follow "$1" "Registering the service"
 }
 
 upgrade_archive() {
