@@ -173,7 +173,8 @@ export class Player {
     const left = held ? (chapter.resumes - place) / (chapter.resumes - chapter.place) : 0;
     byId('reading').style.width = `${this.frame ? 100 * left : 0}%`;
     const action = actions[countWhile(actions, ({ at }) => at <= this.time) - 1];
-    const last = action ? `At ${secondsOf(action.at, 3)}: ${action.label}` : 'No fault so far.';
+    const calm = chapters.length > 0 ? 'The servers start.' : 'No fault so far.';
+    const last = action ? `At ${secondsOf(action.at, 3)}: ${action.label}` : calm;
     this.renew('narration', ended ? 'end' : chapter ? begun : last, (box) => {
       if (ended) this.appendEnd(box);
       else if (chapter) appendParagraphs(box, [chapter.text]);

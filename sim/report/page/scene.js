@@ -170,13 +170,15 @@ export class Scene {
     // A server takes no part in Raft while it repairs its disk.
     const repairs = role === 'down' && this.incidentAt(server, time)?.text.endsWith('for help');
     disc.classList.toggle('troubled', repairs || (trouble !== '' && role !== 'down'));
+    const { about, end } = this.run;
+    disc.classList.toggle('blamed', about.violated && time === end && server === about.culprit);
     disc.style.setProperty('--strong', colourOf(term));
     disc.style.setProperty('--pale', colourOf(term, true));
     append(disc, 'b', nameOf(server));
     append(disc, 'span', `term ${term}`, 'term');
     append(disc, 'span', repairs ? 'repairing' : conditionOf(state), 'role');
     const timeouts = this.timeouts[server];
-    const timeout = timeouts[countWhile(timeouts, ({ end }) => end <= time)];
+    const timeout = timeouts[countWhile(timeouts, (each) => each.end <= time)];
     if (!timeout || timeout.at > time || role === 'down') return;
     const left = (timeout.end - time) / (timeout.end - timeout.at);
     append(disc, 'i', '', 'timeout').style.setProperty('--left', `${left}turn`);
@@ -209,6 +211,7 @@ export class Scene {
     pill.classList.toggle('lost', lost);
     pill.style.setProperty('--strong', colourOf(term));
     moveTo(pill, point);
+    if (dot) byId('actors').prepend(pill);
     const trail = document.createElementNS('http://www.w3.org/2000/svg', 'path');
     trail.setAttribute('d', lineOf(this.pointOn(message, 0), point));
     trail.setAttribute('stroke', colourOf(term));

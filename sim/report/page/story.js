@@ -43,7 +43,8 @@ function showLesson({ number, count, title, change, command, previous, next }, t
   const lines = append(exercise, 'p');
   append(lines, 'del', change.from);
   append(lines, 'ins', change.to);
-  appendParagraphs(exercise, [change.effect, `$ ${command}`]);
+  appendParagraphs(exercise, [change.effect]);
+  appendParagraphs(exercise, ['Run it again, and open the new page:', `$ ${command}`]);
 
   if (previous) appendLink(byId('onward'), previous.file, `Previous: ${previous.title}`, 'prev');
   appendLink(byId('onward'), 'index.html', 'All lessons');
