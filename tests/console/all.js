@@ -10,5 +10,6 @@ import './leases_test.js';
 import './load_test.js';
 import './access_test.js';
 import './report_test.js';
+import './player_test.js';
 
 after(() => browser.close());

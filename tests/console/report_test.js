@@ -1,34 +1,12 @@
 // The page that `anchor-sim report` writes.
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'node:test';
-import { pathToFileURL } from 'node:url';
-import { assertAccessible, browser, press, shows } from './browser.js';
-import { program, run, scratch } from './servers.js';
+import { assertAccessible, press, shows } from './browser.js';
+import { assertFitsWindow, openReport, openReportOf, TRACE } from './reports.js';
+import { program, run } from './servers.js';
 
 /** @import {Page} from 'playwright-core' */
-/** @import {TestContext} from 'node:test' */
 /** @typedef {{text: string, left: number, right: number, top: number, bottom: number}} Label */
-
-const TRACE = join(scratch, 'run.trace');
-
-/** Runs in the page: keeps the texts of each canvas with the boxes that their glyphs cover. */
-function recordLabels() {
-  const { prototype } = CanvasRenderingContext2D;
-  const { fillText, scale } = prototype;
-  // Each drawing begins with this call.
-  prototype.scale = function (x, y) {
-    Reflect.set(this.canvas, 'labels', []);
-    scale.call(this, x, y);
-  };
-  prototype.fillText = function (text, x, y) {
-    const size = this.measureText(text);
-    const [top, bottom] = [y - size.actualBoundingBoxAscent, y + size.actualBoundingBoxDescent];
-    Reflect.get(this.canvas, 'labels').push({ text, left: x, right: x + size.width, top, bottom });
-    fillText.call(this, text, x, y);
-  };
-}
 
 /** @param {Page} page @returns {Promise<Label[]>} */
 const labelsOf = (page, selector = '#diagram') =>
@@ -59,12 +37,12 @@ const keyColour = (page, hasText) =>
     .evaluate((key) => getComputedStyle(key).backgroundColor);
 
 /** Checks a wide and a narrow window, each at three zooms. @param {Page} page */
-async function assertLabelsApart(page) {
+async function assertLabelsApart(page, canvases = ['#diagram', '#chart']) {
   for (const width of [1280, 390]) {
     await page.setViewportSize({ width, height: 800 });
     for (const button of ['Zoom in', 'Zoom in', 'Whole run']) {
       await press(page, button);
-      for (const selector of ['#diagram', '#chart']) {
+      for (const selector of canvases) {
         const labels = await labelsOf(page, selector);
         assert(labels.length > 3);
         const covered = labels.flatMap((a, i) =>
@@ -77,37 +55,8 @@ async function assertLabelsApart(page) {
         assert.deepEqual(covered, []);
       }
     }
-    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), width);
+    await assertFitsWindow(page);
   }
-}
-
-/** @param {TestContext} context @param {string[]} steps */
-function openReport(context, steps) {
-  writeFileSync(TRACE, ['anchor-trace 1', ...steps].join('\n'));
-  return openReportOf(context, [TRACE]);
-}
-
-/**
- * Opens a report. The test fails on a script error and on any request.
- * @param {TestContext} context @param {string[]} source the arguments that name the run
- */
-async function openReportOf(context, source) {
-  const file = join(scratch, 'report.html');
-  await run(program('anchor-sim'), ['report', ...source, '-o', file]);
-  const page = await browser.newPage();
-  await page.addInitScript(recordLabels);
-  const url = pathToFileURL(file).href;
-  /** @type {string[]} */
-  const faults = [];
-  page.on('pageerror', (error) => faults.push(String(error.stack)));
-  page.on('console', (message) => faults.push(message.text()));
-  page.on('request', (request) => request.url() !== url && faults.push(request.url()));
-  context.after(async () => {
-    await page.close();
-    assert.deepEqual(faults, []);
-  });
-  await page.goto(url);
-  return page;
 }
 
 const SELECTED = '#events [aria-current="true"]';
@@ -124,8 +73,8 @@ test('the report shows a violation with its causes, and searches its events', as
     'jump-clock n2 1s',
     'wait 1s',
   ]);
-  await shows(page, '#headline', /^promise-broken is violated/);
-  await shows(page, SELECTED, /promise-broken/);
+  await shows(page, '#headline', /^A new leader could be elected/);
+  await shows(page, SELECTED, /A new leader could be elected/);
   await shows(page, '#events .unrelated', /asks n1: put lost v/);
   await shows(page, '#logs', /n1 leader1222n2 pre-candidate122/);
   await assertAccessible(page);
@@ -136,7 +85,7 @@ test('the report shows a violation with its causes, and searches its events', as
   await shows(page, SELECTED, new RegExp(`Client 1 asks n1: put ${markup} v$`));
   await shows(page, CURRENT_STEP, `put ${markup} v ok`);
   await shows(page, '#logs', /n1 leader12n2/);
-  await page.getByRole('slider').fill('0');
+  await page.getByRole('slider', { name: 'Time' }).fill('0');
   await shows(page, '#time', '0.000000s');
   await page.locator(SELECTED).press('ArrowRight');
   await shows(page, SELECTED, /n2 starts/);
@@ -169,10 +118,18 @@ test('the report joins a lost write to its own answer and line', async (context)
   await shows(page, CURRENT_STEP, /^put k blue .* unknown$/);
   await page.locator('#steps').getByText('put k green').click();
   await shows(page, SELECTED, /asks n3: put k green/);
+  await assertLabelsApart(page, ['#diagram']);
+  assert(await page.locator('#chart').isHidden());
+});
+
+test('the report charts the latencies of many requests', async (context) => {
+  const puts = Array.from({ length: 20 }, (_, i) => `put k ${i}`);
+  const lost = ['isolate n1', 'put k lost at n1 timeout 100ms'];
+  const page = await openReport(context, ['elect n1', ...puts, ...lost]);
   // The slowest request is the highest.
-  await page.locator('#chart').click({ position: { x: edge / 2, y: 10 } });
-  await shows(page, SELECTED, /answers 'put k blue': unknown \(after 100 ms/);
-  await assertLabelsApart(page);
+  const width = await page.locator('#chart').evaluate((canvas) => canvas.clientWidth);
+  await page.locator('#chart').click({ position: { x: 0.8 * width, y: 10 } });
+  await shows(page, SELECTED, /answers 'put k lost': unknown \(after 100 ms/);
 });
 
 test('the report of try states its failover, and opens on all of it', async (context) => {
@@ -208,5 +165,8 @@ test('the report of 100,000 events lists only a few, and reaches all', async (co
   await page.getByRole('searchbox').fill('answers key-1234');
   await press(page, 'Previous match');
   await shows(page, SELECTED, /n2 answers 'put key-1234 value': ok/);
+  await shows(page, '#calls', /put key-1234 value ok/);
+  await press(page, 'Step forward');
+  await shows(page, '#calls', /put key-1235 value no answer yet/);
   assert((await page.locator('*').count()) < 700);
 });
