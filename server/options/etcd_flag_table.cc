@@ -4,6 +4,8 @@
 
 #include "server/options/etcd_flags.h"
 
+#include "server/options/help.h"
+
 namespace anchor::server {
 namespace {
 
@@ -162,15 +164,11 @@ constexpr auto kEtcdFlags = std::to_array<EtcdFlag>({
 
 // Returns the names of the flags with this use, in lines.
 std::string flags_with(EtcdFlag::Use use) {
-  constexpr std::size_t kColumns = 100;
-  std::string text;
-  std::string line;
+  std::string flags;
   for (const EtcdFlag& flag : kEtcdFlags) {
-    if (flag.use != use) continue;
-    if (line.size() + flag.name.size() + 4 > kColumns) text += " " + std::exchange(line, {}) + "\n";
-    line.append(" --").append(flag.name);
+    if (flag.use == use) flags.append(flags.empty() ? "--" : " --").append(flag.name);
   }
-  return text + " " + line + "\n";
+  return flags;
 }
 
 }  // namespace
@@ -183,18 +181,24 @@ const EtcdFlag* find_etcd_flag(std::string_view name) {
 }
 
 std::string etcd_help() {
-  return "anchor, with the command line of etcd\n"
-         "Usage: anchor etcd [FLAGS], or etcd [FLAGS] if the program has that name\n\n"
-         "A flag may also be a variable, such as ETCD_DATA_DIR, or a key in the YAML of "
-         "--config-file.\n"
-         "--print-config prints the resulting options of anchor, and --version the versions.\n"
-         "The options of 'anchor --help' are flags here too, except for this server's addresses.\n"
-         "--skip-size-check lets a takeover go on although the data may not fit.\n\n"
-         "These flags have etcd's meaning and defaults:\n" +
-         flags_with(kTranslated) + "\nThese only tune etcd, and have no effect:\n" +
-         flags_with(kIgnored) +
-         "\nThese have no counterpart, and are refused unless their value changes nothing:\n" +
-         flags_with(kRefused) + "\nSee docs/operate/in-place-of-etcd.md.\n";
+  const std::size_t columns = help_columns();
+  const auto prose = [&](std::string_view text) { return paragraph(text, 0, columns); };
+  const auto list = [&](std::string_view title, auto use) {
+    return "\n" + prose(title) + paragraph(flags_with(use), 2, columns);
+  };
+  return "anchor, with the command line of etcd\n" +
+         prose("Usage: anchor etcd [FLAGS], or etcd [FLAGS] if the program has that name") + "\n" +
+         prose(
+             "A flag may also be a variable, such as ETCD_DATA_DIR, or a key in the YAML of "
+             "--config-file. --print-config prints the resulting options of anchor, and --version "
+             "the versions. The options of 'anchor --help' are flags here too, except for this "
+             "server's addresses. --skip-size-check lets a takeover go on although the data may "
+             "not fit.") +
+         list("These flags have etcd's meaning and defaults:", kTranslated) +
+         list("These only tune etcd, and have no effect:", kIgnored) +
+         list("These have no counterpart, and are refused unless their value changes nothing:",
+              kRefused) +
+         "\nSee docs/reference/etcd-command-line.md.\n";
 }
 
 }  // namespace anchor::server

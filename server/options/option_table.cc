@@ -688,8 +688,8 @@ constexpr auto kOptions = std::to_array<Option>({
      set_feature_level, "7"},
     {"history-revisions", "N",
      "new clusters only: maximum number of past revisions to keep (default: 100000 to 600000, in "
-     "proportion to --history-bytes); this and the next six are initial values, which PUT "
-     "/settings can change later",
+     "proportion to --history-bytes); 'anchorctl settings' changes this and the other settings "
+     "of a running cluster",
      [](Options& o, std::string_view text) {
        return set_first_number(o, "history_revisions", text);
      }},

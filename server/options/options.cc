@@ -17,6 +17,7 @@
 #include "io/net/server_name.h"
 #include "io/storage/lmdb.h"
 #include "server/options/etcd_options.h"
+#include "server/options/help.h"
 #include "server/options/option_table.h"
 #include "server/options/options_file.h"
 #include "server/options/version.h"
@@ -183,12 +184,6 @@ struct CommandLine {
   bool tui = false;
 };
 
-std::string help_of(const Option& option) {
-  std::string help(option.help);
-  if (!option.usual.empty()) help += " (default: " + std::string(option.usual) + ")";
-  return help;
-}
-
 // Returns the arguments in reverse order, as CLI11 takes them, with a value for each option.
 std::vector<std::string> words_for_parser(const std::vector<std::string>& arguments) {
   std::vector<std::string> words;
@@ -211,30 +206,24 @@ std::vector<std::string> words_for_parser(const std::vector<std::string>& argume
 }
 
 std::expected<CommandLine, Exit> read_command_line(const std::vector<std::string>& arguments) {
-  CLI::App app("anchor: a distributed key-value store on Raft", "anchor");
-  app.footer("'anchor etcd --help' shows how the server takes etcd's command line.");
+  CLI::App app("", "anchor");
   std::map<std::string, std::string, std::less<>> flags;
   for (const Option& option : option_table()) {
     const std::string name(option.name);
-    app.add_option("--" + name, flags[name], help_of(option))
-        ->type_name(std::string(option.placeholder));
+    app.add_option("--" + name, flags[name])->type_name(std::string(option.placeholder));
   }
   CommandLine line;
   std::string config_path;
-  app.add_option("--config", config_path, "a TOML file whose keys are the names of these options")
-      ->type_name("FILE");
-  app.add_flag("--print-config", line.print_config,
-               "print every option with its value and source, in the form of such a file");
-  app.add_flag("--tui", line.tui,
-               "show the cluster in this terminal, and stop the server when you leave this screen; "
-               "the log goes to anchor.log in the data directory");
+  app.add_option("--config", config_path)->type_name("FILE");
+  app.add_flag("--print-config", line.print_config);
+  app.add_flag("--tui", line.tui);
   bool version = false;
-  app.add_flag("--version", version, "print the versions of anchor and its libraries");
+  app.add_flag("--version", version);
 
   try {
     app.parse(words_for_parser(arguments));
   } catch (const CLI::CallForHelp&) {
-    return std::unexpected(Exit{0, app.help()});
+    return std::unexpected(Exit{0, help_text(help_columns())});
   } catch (const CLI::ParseError& error) {
     return std::unexpected(usage_error(error.what()));
   }

@@ -37,16 +37,11 @@ A `DURATION` is written as `300ms`, `1.5s` or `1h30m`, and a `SIZE` in bytes or 
 `GiB` or `TiB`; `kB`, `MB`, `GB` and `TB` are powers of 1,000. Addresses may have `http://`, quotes,
 spaces after commas and a trailing comma. In the file, a list may be an array of strings. Names may
 have `_` for `-`. An empty value is an error, and so is a `dir` that begins with `~/`.
-
-## All options
-
-| option | default | meaning |
-|---|---|---|
 END
 }
 
-# Turns the output of --help into rows. A description follows its option after two spaces, or is on
-# the next line. It may also begin in column 31 after one space, if the option fills its column.
+# Turns the output of --help into a table for each group. A description is on the lines after its
+# option.
 rows() {
   awk '
     function emit(    usual) {
@@ -63,13 +58,15 @@ rows() {
       gsub(/\|/, "\\|", option)
       print "| `" option "` | " usual " | " text " |"
     }
+    sub(/ options:$/, " options") {
+      emit()
+      option = ""
+      print "\n## " $0 "\n\n| option | default | meaning |\n|---|---|---|"
+    }
     /^  -/ {
       emit()
-      if (match($0, /[^ ]  +/)) column = RSTART + RLENGTH
-      else column = substr($0, 30) ~ /^ [a-z]+ / ? 31 : length($0) + 1
-      option = substr($0, 3, column - 3)
-      sub(/ +$/, "", option)
-      text = substr($0, column)
+      option = substr($0, 3)
+      text = ""
     }
     sub(/^   +/, "") { text = text (text == "" ? "" : " ") $0 }
     END { emit() }'

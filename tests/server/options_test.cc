@@ -11,6 +11,7 @@
 
 #include "core/base/program_version.h"
 #include "io/storage/lmdb.h"
+#include "server/options/help.h"
 #include "server/options/option_table.h"
 #include "tests/io/temporary_directory.h"
 
@@ -381,6 +382,24 @@ TEST(PrintedOptions, CanBeReadAsConfigurationFile) {
 
 TEST(PrintedOptions, AreNotPrintedIfOptionIsInvalid) {
   EXPECT_TRUE(refusal({"--print-config", "--port", "0"}).starts_with("anchor: --port: "));
+}
+
+TEST(Options, HelpHasEachOptionOnce) {
+  const std::string help = help_text(80);
+  for (const Option& option : option_table()) {
+    const std::string row = "\n  --" + std::string(option.name) + " ";
+    EXPECT_TRUE(help.contains(row)) << option.name;
+    EXPECT_EQ(help.find(row), help.rfind(row)) << option.name;
+  }
+}
+
+TEST(Options, HelpBeginsWithExamplesAndFitsTheTerminal) {
+  for (const std::size_t columns : {52U, 80U, 100U}) {
+    const std::string help = help_text(columns);
+    EXPECT_LT(help.find("Examples:"), help.find("options:"));
+    for (const auto line : std::views::split(help, '\n'))
+      EXPECT_LE(line.size(), columns) << std::string_view(line);
+  }
 }
 
 TEST(Options, HelpAndVersionExitWithZero) {

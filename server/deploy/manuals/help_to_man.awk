@@ -58,6 +58,7 @@ sub(/^Usage: /, "") {
 /^Positionals:$/ { enter("ARGUMENTS"); next }
 /^Options:$/ { enter("OPTIONS"); next }
 /^Examples:$/ { enter("EXAMPLES"); next }
+/^[A-Z].* options:$/ { enter("OPTIONS"); emit(".SS " substr($0, 1, length($0) - 1)); next }
 
 /^[A-Z].*:$/ {
   enter("VERBS")
