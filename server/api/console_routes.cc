@@ -143,6 +143,18 @@ io::HttpResponse render_console(const ConsoleRequest& request) {
   return response;
 }
 
+bool is_browser_at_root(const io::HttpRequest& request) {
+  return request.target == "/" && request.method == io::HttpMethod::kGet &&
+         request.header("Accept").value_or("").starts_with("text/html,application/xhtml+xml");
+}
+
+io::HttpResponse redirect_to_console() {
+  io::HttpResponse response;
+  response.status = 307;
+  response.add_header("Location", "console");
+  return response;
+}
+
 std::expected<ClusterRequest, ApiError> parse_cluster_request(const io::HttpRequest& /*request*/,
                                                               const HttpTarget& target) {
   if (target.parameters.empty()) return ClusterRequest();

@@ -23,6 +23,11 @@ std::expected<ConsoleRequest, ApiError> parse_console_request(const io::HttpRequ
                                                               const HttpTarget& target);
 io::HttpResponse render_console(const ConsoleRequest& request);
 
+// Returns whether a person has opened the server's bare address in a browser. Programs that ask for
+// "/" keep their 404.
+bool is_browser_at_root(const io::HttpRequest& request);
+io::HttpResponse redirect_to_console();
+
 // GET /cluster: all that the console shows, except keys.
 struct ClusterRequest {
   std::uint64_t events_after = 0;

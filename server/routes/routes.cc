@@ -317,6 +317,7 @@ ParsedRequest parse_request(const io::HttpRequest& request, const WebOrigins& or
     if (parsed && method == Rpc::kMetrics) return MetricsRequest{.with_etcd_series = true};
     return parsed ? ParsedRequest(*std::move(parsed)) : std::move(parsed.error());
   }
+  if (is_browser_at_root(request)) return redirect_to_console();
   if (route == nullptr) return refused(route_not_found(), nullptr, request);
   if ((route->methods & set_of(request.method)) == 0) return not_allowed(*route, request);
   Parsed parsed = parse(*route, request);
@@ -329,7 +330,7 @@ Needs needs_of(const io::HttpRequest& request) {
   if (request.method == HttpMethod::kOther) return Needs::kNothing;
   if (const auto method = etcd_method_of(request)) return etcd::row_of(*method).needs;
   const Route* route = route_of(request);
-  if (route == nullptr) return Needs::kUser;
+  if (route == nullptr) return is_browser_at_root(request) ? Needs::kNothing : Needs::kUser;
   const bool as_etcd = request.port == io::HttpPort::kAsEtcd && route->parse == parse_metrics;
   return as_etcd ? Needs::kMonitorUnlessEtcd : route->needs;
 }

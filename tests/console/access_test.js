@@ -25,6 +25,8 @@ async function signIn(page, fields) {
 test("signs in with a token, without the browser's password dialog, and signs out", async (t) => {
   const server = await startGuardedServer(t);
   const page = await openConsole(t, server);
+  // The server's bare address leads to the console, also without credentials.
+  await page.goto(`http://${server.address}/`);
   // Chromium's own dialog would hold the first request, and this form would never appear.
   await shows(page, '#sign-in-title', /Sign in/);
   await signIn(page, { Token: 'wrong' });
