@@ -6,8 +6,8 @@
 simulate_profiles() {
   local profile profiles count first=$1
   [[ $first =~ ^[1-9][0-9]*$ ]] || fail_usage "sim: --profiles needs the first seed"
-  # The profile "skew" breaks promises on purpose.
-  profiles=$(build/anchor-sim profiles | cut -f 1 | grep -vx skew)
+  # The profiles "skew" and "skew-harm" break promises on purpose.
+  profiles=$(build/anchor-sim profiles | cut -f 1 | grep -v ^skew)
   for profile in $profiles; do
     count=20
     [[ $profile != default ]] || count=100

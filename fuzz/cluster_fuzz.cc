@@ -193,8 +193,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto trace = sim::trace_in(data, size);
   if (!trace) return -1;
   const auto violation = sim::replay(*trace, {.until = sim::kLatest}).violation;
-  if (!violation || violation->invariant == "expectation" || trace->setup.trusts_any_clock)
-    return 0;
+  const bool breaks_leases = trace->setup.trusts_any_clock || trace->setup.waits_for_harm;
+  if (!violation || violation->invariant == "expectation" || breaks_leases) return 0;
   std::cerr << "violated seed=" << trace->setup.seed << " invariant=" << violation->invariant
             << '\n'
             << sim::harmless(violation->detail) << '\n';

@@ -1,23 +1,29 @@
 find_package(CLI11 REQUIRED)
 
-# The files of the report's page become the definition of page_file().
-file(GLOB paths CONFIGURE_DEPENDS report/page/*)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${paths})
-set(cases)
-foreach(path ${paths})
-  cmake_path(GET path FILENAME name)
-  file(READ ${path} content)
-  string(APPEND cases "  if (name == \"${name}\") return R\"embedded(${content})embedded\";\n")
-endforeach()
-file(CONFIGURE OUTPUT page_files.c++ @ONLY CONTENT [[
-#include <string_view>
-namespace anchor::sim {
-std::string_view page_file(std::string_view name) {
-@cases@  return {};
-}
+# Writes FUNCTION.c++, which defines that function of report/embedded_files.h.
+function(anchor_sim_embed function pattern)
+  file(GLOB paths CONFIGURE_DEPENDS ${pattern})
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${paths})
+  set(rows)
+  foreach(path ${paths})
+    cmake_path(GET path FILENAME name)
+    file(READ ${path} content)
+    string(APPEND rows "    {\"${name}\", R\"embedded(${content})embedded\"},\n")
+  endforeach()
+  file(CONFIGURE OUTPUT ${function}.c++ @ONLY CONTENT [[
+#include "sim/report/embedded_files.h"
+std::span<const anchor::sim::EmbeddedFile> anchor::sim::@function@() {
+  static const EmbeddedFile files[] = {
+@rows@  };
+  return files;
 }
 ]])
-add_library(anchor_sim_page STATIC ${CMAKE_CURRENT_BINARY_DIR}/page_files.c++)
+  target_sources(anchor_sim_files PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${function}.c++)
+endfunction()
+add_library(anchor_sim_files STATIC)
+target_include_directories(anchor_sim_files PRIVATE ${PROJECT_SOURCE_DIR})
+anchor_sim_embed(page_files report/page/*)
+anchor_sim_embed(lesson_files lessons/*.trace)
 
 # Simulations spend their time here.
 file(GLOB sources CONFIGURE_DEPENDS world/*.cc model/*.cc checks/*.cc actors/*.cc)
@@ -28,7 +34,7 @@ anchor_compile_together(anchor_sim_lib)
 file(GLOB sources CONFIGURE_DEPENDS trace/*.cc report/*.cc)
 add_library(anchor_sim_tools STATIC ${sources})
 target_link_libraries(anchor_sim_tools
-  PUBLIC anchor_sim_lib PRIVATE anchor_sim_page nlohmann_json::nlohmann_json anchor_warnings)
+  PUBLIC anchor_sim_lib PRIVATE anchor_sim_files nlohmann_json::nlohmann_json anchor_warnings)
 anchor_compile_together(anchor_sim_tools)
 anchor_optimise_less(anchor_sim_tools)
 

@@ -589,6 +589,15 @@ Mix draw_skew(Choices& choices) {
   return mix;
 }
 
+// For read_from_deposed_leaders().
+Mix draw_skew_harm(Choices& /*choices*/) {
+  Mix mix;
+  mix.background.drift_ppm = 400'000;
+  mix.background.drift_at_bound = true;
+  mix.waits_for_harm = true;
+  return mix;
+}
+
 constexpr std::array kProfiles = {
     Profile{"default", "all kinds of faults; the seed turns each on or off", draw_default},
     Profile{"calm", "no faults", draw_calm},
@@ -605,7 +614,7 @@ constexpr std::array kProfiles = {
     Profile{"starts", "takeovers from etcd, and starts with --force-new-cluster", draw_starts},
     Profile{"leases", "lease reads while leaders are deposed, with the maximum clock drift",
             draw_leases},
-    Profile{"access", "users, credentials and rights are revoked while clients use them",
+    Profile{"access", "users, credentials and permissions are revoked while clients use them",
             draw_access},
     Profile{"copies", "processes that start with an older copy of a member's disk", draw_copies},
     Profile{"clones", "processes that start with a copy of a member's disk beside that member",
@@ -626,6 +635,8 @@ constexpr std::array kProfiles = {
     Profile{"skew",
             "more clock drift than allowed: lease reads break, and the checks must detect it",
             draw_skew},
+    Profile{"skew-harm", "the same drift with one key, until a client reads an overwritten value",
+            draw_skew_harm},
 };
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "sim/actors/memory_run.h"
 #include "sim/actors/operator.h"
 #include "sim/actors/recovery_check.h"
+#include "sim/actors/stale_read_run.h"
 #include "sim/actors/steady_run.h"
 #include "sim/actors/users.h"
 #include "sim/actors/watchers.h"
@@ -105,6 +106,11 @@ SimulationResult simulate(const SimulationOptions& options, const Observe& obser
     return run_world(mix, observe, [&](Driver& driver) { run_steadily(driver, choices); });
   if (mix.memory_bytes > 0)
     return run_world(mix, observe, [&](Driver& driver) { fill_memory(driver, choices); });
+  if (mix.waits_for_harm) {
+    return run_world(mix, observe, [&](Driver& driver) {
+      read_from_deposed_leaders(driver, choices, Instant(options.time));
+    });
+  }
   bool recovers = true;
   SimulationResult result = run_world(mix, observe, [&](Driver& driver) {
     Users users(mix, driver, choices);

@@ -41,7 +41,7 @@ AllChecks::AllChecks(const World& world)
       checker_(images_, !setup_.damaged_states && clocks_sound(setup_)
                             ? std::optional(setup_.raft.max_clock_drift_ppm)
                             : std::nullopt),
-      history_(checker_, setup_.background.drift_ppm),
+      history_(checker_, setup_.background.drift_ppm, setup_.waits_for_harm),
       lines_(images_.size()) {
   constexpr std::uint64_t kSample = 2;
   if (!setup_.damaged_states && setup_.seed % kSample == 1) {

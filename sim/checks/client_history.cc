@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/text.h"
 #include "sim/checks/clock_checks.h"
 #include "sim/checks/session_checks.h"
 #include "sim/world/violation.h"
@@ -174,6 +175,13 @@ void History::check_read(const Operation& operation, const ReadDone& read, Insta
   check_point(operation, {read.revision, read.applied_index, read.age}, now, what);
   const raft::Index state = state_of(request, read.applied_index);
   check_linearizable(same(read.item, cluster_.model().find(key, state)), what + ": wrong value");
+  if (!waits_for_harm_ || request.consistency != Consistency::kLease || request.at_revision) return;
+  const auto current = cluster_.model().find(key, std::max(state, operation.after));
+  if (!read.item || !current || read.item->copy_of_value() == current->value.text()) return;
+  violated(ExitCode::kNotLinearizable, "reads-overwritten-value",
+           "a client read " + in_quotes(read.item->copy_of_value()) + " from the key " +
+               in_quotes(key) + ", although " + in_quotes(current->value.text()) +
+               " had replaced it before the read began");
 }
 
 // The answer does not tell its index, so the newest state that explains it counts as its point.
@@ -193,7 +201,7 @@ void History::check_evaluated(const Operation& operation, const kv::CommandResul
     check_linearizable(point > raft::Index(), what + ": no committed state produces its answer");
   }
   if (request->consistency == Consistency::kLease) {
-    check(point >= operation.after, "lease-read", what + " without a valid lease");
+    check_lease_read(operation, point, what);
   } else if (request->consistency != Consistency::kStale) {
     check_recent(operation, point, what);
   }
@@ -244,7 +252,7 @@ void History::check_point(const Operation& operation, const Told& told, Instant 
                        what + ": the requested revision is not reached yet");
   }
   if (request.consistency == Consistency::kLease) {
-    return check(point >= operation.after, "lease-read", what + " without a valid lease");
+    return check_lease_read(operation, point, what);
   }
   if (request.consistency == Consistency::kLinearizable) {
     return check_recent(operation, point, what);
@@ -253,6 +261,11 @@ void History::check_point(const Operation& operation, const Told& told, Instant 
   if (told.age) check_age(cluster_, point, *told.age, drift_ppm_, now, what);
   const auto longest = request.max_staleness;
   if (longest && (!told.age || *told.age > *longest)) check_recent(operation, point, what);
+}
+
+void History::check_lease_read(const Operation& operation, raft::Index point,
+                               const std::string& what) const {
+  check(waits_for_harm_ || point >= operation.after, "lease-read", what + " without a valid lease");
 }
 
 // Checks that the point lies between the call and the return.

@@ -28,9 +28,9 @@ bool refuses_level(const Outcome& outcome);
 // reads are checked against the age that they report.
 class History {
  public:
-  // `drift_ppm` is the maximum drift of any clock.
-  History(ClusterChecker& cluster, std::uint32_t drift_ppm)
-      : cluster_(cluster), drift_ppm_(drift_ppm) {}
+  // `drift_ppm` is the maximum drift of any clock. `waits_for_harm` is as in Setup.
+  History(ClusterChecker& cluster, std::uint32_t drift_ppm, bool waits_for_harm = false)
+      : cluster_(cluster), drift_ppm_(drift_ppm), waits_for_harm_(waits_for_harm) {}
 
   // Records a request that is given to a replica.
   OperationId call(ClientRequestBody request, const Caller& caller = {});
@@ -74,10 +74,13 @@ class History {
                    const std::string& what);
   // Returns the index of the state that the read asks for. Requires: it was answered at `point`.
   raft::Index state_of(const Read& request, raft::Index point) const;
+  void check_lease_read(const Operation& operation, raft::Index point,
+                        const std::string& what) const;
   void check_recent(const Operation& operation, raft::Index point, const std::string& what);
 
   ClusterChecker& cluster_;
   std::uint32_t drift_ppm_;
+  bool waits_for_harm_;
   std::vector<Operation> operations_;
   // By session and sequence number: the first answer that used up the number.
   std::map<std::pair<kv::SessionId, std::uint64_t>, kv::CommandResult> first_answers_;

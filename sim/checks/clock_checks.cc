@@ -140,11 +140,11 @@ void check_cluster_time(const std::vector<Node>& nodes, const Node& stepped, con
 
 void check_clocks(const std::vector<Node>& nodes, const Node& stepped, const Output& output,
                   const ClusterChecker& cluster, const Setup& setup, Instant now) {
-  if (leases_promised(setup))
+  if (leases_promised(setup) && !setup.waits_for_harm)
     check_leases(nodes, stepped, output, cluster, clocks_sound(setup), now);
   if (!setup.clock_jumps) check_cluster_time(nodes, stepped, setup, now);
   const auto age = stepped.replica->data_age();
-  if (!age) return;
+  if (!age || setup.waits_for_harm) return;
   check_age(cluster, stepped.replica->applied_index(), *age, setup.background.drift_ppm, now,
             stepped.id.name());
 }

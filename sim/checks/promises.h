@@ -7,6 +7,8 @@ namespace anchor::sim {
 // What an invariant stands for.
 struct Promise {
   std::string_view invariants;  // their ids, with spaces between them
+  // What has gone wrong if one of them is violated, in a user's words; a headline.
+  std::string_view harm;
   std::string_view text;
   // In Ongaro's dissertation; empty if the promise goes beyond Raft.
   std::string_view section;

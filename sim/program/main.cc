@@ -25,7 +25,8 @@ void name_type(CLI::Option& option) {
       {"-o", "FORMAT"},         {"--trace", "FILE"},
       {"--output", "FILE"},     {"file", "FILE"},
       {"--bandwidth", "RATE"},  {"--disk-rate", "SIZE"},
-      {"--value-size", "SIZE"}, {"--data", "SIZE"}};
+      {"--value-size", "SIZE"}, {"--data", "SIZE"},
+      {"directory", "DIR"}};
   const std::string type = option.get_type_name();
   if (type == "UINT" || type == "FLOAT") option.type_name("N");
   if (type == "TEXT")
@@ -46,6 +47,7 @@ class CommandLine {
     app_.footer(
         "Exit codes: 0 held; 1 usage; 2 a safety invariant; 3 not linearizable; 4 liveness;\n5 a "
         "crash or failed assertion; 6 not deterministic.");
+    add_lessons();
     add_seed_commands();
     add_trace_commands();
     add_try();
@@ -60,6 +62,7 @@ class CommandLine {
     } catch (const CLI::ParseError& error) {
       return app_.exit(error) == 0 ? 0 : static_cast<int>(ExitCode::kUsage);
     }
+    arguments_.program = *argv;
     const Exit exit = commands_.at(app_.get_subcommands().front()->get_name())(arguments_);
     if (!exit) std::cerr << "anchor-sim: " << harmless(exit.error().message) << '\n';
     return static_cast<int>(exit.value_or(ExitCode::kUsage));
@@ -76,7 +79,9 @@ class CommandLine {
     return {app.add_option("--nodes,--servers", arguments_.nodes,
                            "number of nodes (default: chosen by the seed)")
                 ->check(CLI::Range(1, 9).description("")),
-            app.add_option("--time", arguments_.time, "simulated time during which faults occur")
+            app.add_option(
+                   "--time", arguments_.time,
+                   "simulated time with faults; up to 12s more and a check of the recovery follow")
                 ->default_str(time),
             app.add_option("--profile", arguments_.profile,
                            "profile of faults; 'anchor-sim profiles' lists them")
@@ -88,8 +93,15 @@ class CommandLine {
         ->check(CLI::IsMember({"text", "json"}).description(""));
   }
 
+  void add_lessons() {
+    add("lessons", "write short stories about Raft, as pages to play", lessons_command)
+        .add_option("directory", arguments_.output, "for the pages and their traces")
+        ->default_str("lessons");
+  }
+
   void add_seed_commands() {
-    CLI::App& one = add("run", "run one seed and print one line", run_command);
+    CLI::App& one =
+        add("run", "run one seed, and say which faults the cluster survived", run_command);
     one.add_option("--seed", arguments_.seed, "determines the whole run")->required();
     one.add_option("--trace", arguments_.output, "write the run to this file, as a trace");
     one.add_flag("-v", arguments_.verbose, "log all events to stderr");

@@ -20,6 +20,7 @@
 #include "sim/report/chronicler.h"
 #include "sim/report/explanation.h"
 #include "sim/report/report_page.h"
+#include "sim/report/survival.h"
 #include "sim/trace/grammar.h"
 #include "sim/trace/narrator.h"
 #include "sim/trace/recorder.h"
@@ -164,6 +165,7 @@ Exit run_command(const Arguments& arguments) {
   std::ostream& out = beside_output(arguments);
   const ExitCode code =
       print_result(result, options->seed, arguments.time.empty() ? kRunTime : arguments.time, out);
+  if (!result.violation && result.excuse.empty()) std::cerr << survival_text(result);
   if (result.violation) out << "replay: " << replay_line(*options, options->seed) << '\n';
   if (!records) return code;
   const auto written = write_output(arguments.output, trace_text(recorder.finish(result)));
@@ -220,8 +222,8 @@ Exit shrink_command(const Arguments& arguments) {
                 << std::flush;
     return found;
   };
-  const Trace shrunk =
-      shrink(*trace, *first, {test, [&] { return Clock::now() < began + *budget; }});
+  Trace shrunk = shrink(*trace, *first, {test, [&] { return Clock::now() < began + *budget; }});
+  shrunk.recorded = trace->recorded;
   if (terminal) std::cerr << "\r\033[K";
   if (const auto written = write_output(arguments.output, trace_text(shrunk)); !written)
     return std::unexpected(written.error());

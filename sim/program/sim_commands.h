@@ -11,6 +11,7 @@ namespace anchor::sim {
 
 // The arguments of all commands, as the command line has them.
 struct Arguments {
+  std::string program = "anchor-sim";  // as the user has called it
   std::optional<std::uint64_t> seed;
   std::optional<std::size_t> nodes;
   std::string time;
@@ -35,6 +36,8 @@ Exit replay_command(const Arguments& arguments);
 Exit shrink_command(const Arguments& arguments);
 Exit explain_command(const Arguments& arguments);
 Exit report_command(const Arguments& arguments);
+// Writes the lessons into the directory `output` (lessons_command.cc).
+Exit lessons_command(const Arguments& arguments);
 // On many seeds (swarm_command.cc).
 Exit swarm_command(const Arguments& arguments);
 

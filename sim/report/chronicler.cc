@@ -127,6 +127,7 @@ std::uint64_t watcher_for(std::uint64_t client) {
 
 void Chronicler::read_along(const Trace& trace, ReplayOptions& options) {
   trace_ = &trace;
+  journal_.story = trace.story;
   for (const TraceLine& line : trace.lines) {
     const std::string time = line.at ? time_word(*line.at - Instant()) + " " : "";
     journal_.steps.push_back({std::nullopt, line.number, time + excerpt(join_words(line.words))});
@@ -136,6 +137,7 @@ void Chronicler::read_along(const Trace& trace, ReplayOptions& options) {
   };
   options.begins = [this, place_of](const TraceLine& line) {
     step_ = place_of(line);
+    tick();
     journal_.steps.at(*step_).at = now();
   };
   options.noted = [this, also = std::move(options.noted)](const TraceLine& line,
@@ -175,6 +177,11 @@ Journal Chronicler::finish(Instant end) {
 Moment Chronicler::moment_of(Instant time) const {
   const auto added = added_.find(time);
   return time + (added == added_.end() ? Moment::duration() : added->second);
+}
+
+void Chronicler::tick() {
+  constexpr Moment::duration kTick(1);
+  if (instant_of(now() + kTick) == world_->now()) added_[world_->now()] += kTick;
 }
 
 void Chronicler::begin(const Node& node, std::string what) {
@@ -272,10 +279,12 @@ void Chronicler::booted(const Node& node, const codec::StableState& stored) {
   begin(node, "started");
   journal_.activity.inputs.clear();
   follow(node);
-  const std::optional<raft::Entry> first = node.disk->image().entry_at(raft::Index(1));
-  if (first)
-    journal_.entries.try_emplace({first->index, first->term},
-                                 Journal::Entry{{}, node.number, entry_text(*first), Instant()});
+  // The logs of founders begin with up to two entries that no leader has appended.
+  for (const raft::Index index : {raft::Index(1), raft::Index(2)}) {
+    if (const std::optional<raft::Entry> entry = node.disk->image().entry_at(index))
+      journal_.entries.try_emplace({index, entry->term},
+                                   Journal::Entry{{}, node.number, entry_text(*entry), Instant()});
+  }
 }
 
 void Chronicler::stepping(const Node& node, const std::vector<Input>& inputs) {
@@ -398,9 +407,7 @@ std::size_t Chronicler::begin_call(const Node& node, std::string text, bool writ
 void Chronicler::end_call(const Node& node, std::size_t place, const Outcome* outcome) {
   Journal::Call& call = journal_.calls[place];
   idle_clients_.insert(call.client);
-  constexpr Moment::duration kTick(1);
-  if (call.at == now() && instant_of(now() + kTick) == world_->now())
-    added_[world_->now()] += kTick;
+  if (call.at == now()) tick();
   call.ended = now();
   call.ending = ending_of(outcome);
   call.answer = answer_text(outcome);

@@ -43,6 +43,8 @@ class Chronicler final : private Witness {
 
   Moment moment_of(Instant time) const;
   Moment now() const { return moment_of(world_->now()); }
+  // Makes what follows later than what has happened, within the world's present microsecond.
+  void tick();
   bool electing() const;
   void note(const Node& node, std::string_view what, Journal::NoteKind kind);
   void fault_took_effect();
@@ -70,7 +72,7 @@ class Chronicler final : private Witness {
   RequestId after_step_;
   std::map<RequestId, std::string> servers_requests_;  // unanswered, with their texts
   std::set<std::size_t> idle_clients_;
-  // The time given to requests that were answered in the instant of their call.
+  // The nanoseconds that tick() has added.
   std::map<Instant, Moment::duration> added_;
   raft::Index committed_;
 };

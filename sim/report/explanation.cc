@@ -239,35 +239,24 @@ std::string activity_text(const Journal::Activity& activity) {
   return text + ".";
 }
 
-// Breaks the line at spaces. Further lines get the indentation.
-std::string wrapped(std::string line, std::size_t indentation) {
-  constexpr std::size_t kColumns = 100;
-  std::string text;
-  for (std::size_t end = 0; line.size() > kColumns &&
-                            (end = line.rfind(' ', kColumns)) != std::string::npos &&
-                            end > indentation;) {
-    text += line.substr(0, end) + "\n";
-    line = std::string(indentation, ' ') + line.substr(end + 1);
-  }
-  return text + line + "\n";
-}
-
 }  // namespace
 
 Explanation explain(const Journal& journal, const std::optional<Violation>& violation) {
-  Explanation page{"All invariants held for " + when(journal.end)};
+  Explanation page{"The cluster kept all its promises for " + when(journal.end)};
   if (!journal.excuse.empty())
     page.headline = "Beyond repair at " + when(journal.end) + ": " + journal.excuse;
   if (violation) {
-    page.headline = violation->invariant + " is violated at " + when(journal.end);
     const Promise* promise = promise_of(violation->invariant);
+    page.headline = promise != nullptr ? promise->harm : "A check of the simulator failed";
+    page.summary.push_back("At " + when(journal.end) + ", the check " +
+                           in_quotes(violation->invariant) +
+                           " found: " + harmless(violation->detail) + ".");
     if (promise != nullptr) {
       page.summary.push_back("The promise: " + std::string(promise->text) +
                              (promise->section.empty() ? " (It is anchor's own, beyond Raft.)"
                                                        : " (Raft dissertation, section " +
                                                              std::string(promise->section) + ")"));
     }
-    page.summary.push_back("The check found: " + harmless(violation->detail) + ".");
     if (promise == nullptr || !promise->checked_afterwards) page.culprit = journal.activity.node;
     if (page.culprit) page.summary.push_back(activity_text(journal.activity));
 
@@ -294,6 +283,18 @@ Explanation explain(const Journal& journal, const std::optional<Violation>& viol
   std::erase_if(page.sections,
                 [](const Explanation::Section& section) { return section.lines.empty(); });
   return page;
+}
+
+std::string wrapped(std::string line, std::size_t indentation) {
+  constexpr std::size_t kColumns = 100;
+  std::string text;
+  for (std::size_t end = 0; line.size() > kColumns &&
+                            (end = line.rfind(' ', kColumns)) != std::string::npos &&
+                            end > indentation;) {
+    text += line.substr(0, end) + "\n";
+    line = std::string(indentation, ' ') + line.substr(end + 1);
+  }
+  return text + line + "\n";
 }
 
 std::string explanation_text(const Explanation& explanation) {

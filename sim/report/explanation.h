@@ -31,4 +31,7 @@ struct Explanation {
 Explanation explain(const Journal& journal, const std::optional<Violation>& violation);
 std::string explanation_text(const Explanation& explanation);
 
+// Breaks the line at spaces, to fit 100 columns. Further lines get the indentation.
+std::string wrapped(std::string line, std::size_t indentation);
+
 }  // namespace anchor::sim

@@ -8,13 +8,14 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "sim/trace/story.h"
 #include "sim/world/message_kind.h"
 #include "sim/world/witness.h"
 
 namespace anchor::sim {
 
-// A time in a journal. The world counts microseconds, and a crash may end a request within one.
-// Such a request gets a nanosecond, so that its call stays before its end.
+// A time in a journal. The world counts microseconds, and several steps of a trace, or a request
+// and its end, may share one. Each then gets a nanosecond, so that their order shows.
 using Moment = std::chrono::time_point<Instant::clock, std::chrono::nanoseconds>;
 
 inline Instant instant_of(Moment moment) {
@@ -149,6 +150,7 @@ struct Journal {
   std::size_t nodes = 0;
   std::vector<std::int32_t> drifts_ppm;  // by node
   std::vector<std::string> settings;     // the head of the trace
+  Story story{};
   Moment end{};
   std::string excuse{};  // as in SimulationResult
   // Each is in the order of time; messages by their ends.

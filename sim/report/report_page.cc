@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "sim/report/explanation.h"
+#include "sim/report/lessons.h"
+#include "sim/report/page_assembly.h"
 #include "sim/trace/words.h"
 
 namespace anchor::sim {
@@ -46,6 +48,7 @@ class PageData {
               {"links", links()},           {"entries", entries()},
               {"watches", watches()},       {"deliveries", deliveries()},
               {"steps", steps()},           {"settings", journal_.settings}};
+    data["story"] = story();
     data["texts"] = std::move(texts_);
     return data;
   }
@@ -150,22 +153,46 @@ class PageData {
     return numbers.text;
   }
 
-  // Includes some steps before the beginning, and some that the run has not reached.
-  std::string steps() {
+  // Returns the places of the steps that are shown, from the first to after the last. They include
+  // some before the beginning, and some that the run has not reached.
+  std::pair<std::ptrdiff_t, std::ptrdiff_t> shown_steps() const {
     constexpr std::ptrdiff_t kAround = 50;
-    const auto& all = journal_.steps;
     const auto count_before = [&](Moment time) {
       return std::ranges::count_if(
-          all, [&](const Journal::Step& step) { return step.at && *step.at < time; });
+          journal_.steps, [&](const Journal::Step& step) { return step.at && *step.at < time; });
     };
-    const std::ptrdiff_t end = std::min(std::ssize(all), count_before(Moment::max()) + kAround);
+    return {std::max(count_before(begin_), kAround) - kAround,
+            std::min(std::ssize(journal_.steps), count_before(Moment::max()) + kAround)};
+  }
+
+  std::string steps() {
+    const auto& all = journal_.steps;
+    const auto [first, end] = shown_steps();
     Numbers numbers;
     Moment previous;
-    for (std::ptrdiff_t i = std::max(count_before(begin_), kAround) - kAround; i < end; ++i) {
+    for (std::ptrdiff_t i = first; i < end; ++i) {
       add(numbers, previous, all[i].at.value_or(journal_.end), i, all[i].at.has_value(),
           all[i].line, all[i].text, all[i].skipped, all[i].notes);
     }
     return numbers.text;
+  }
+
+  Json story() const {
+    const auto& all = journal_.steps;
+    const auto [first, end] = shown_steps();
+    Json narration = Json::array();
+    for (std::ptrdiff_t i = first; i < end; ++i) {
+      // One line may stand for several steps.
+      if (i > 0 && all[i].line == all[i - 1].line) continue;
+      const auto paragraphs = journal_.story.narration.find(all[i].line);
+      if (paragraphs == journal_.story.narration.end()) continue;
+      std::string text;
+      for (const std::string& each : paragraphs->second) text += (text.empty() ? "" : " ") + each;
+      narration.push_back({{"step", i}, {"text", text}});
+    }
+    return {{"opening", journal_.story.opening},
+            {"closing", journal_.story.closing},
+            {"narration", std::move(narration)}};
   }
 
   std::string links() {
@@ -211,46 +238,29 @@ std::vector<Moment> event_times(const Journal& journal) {
   return times;
 }
 
-// In a script element, only a '<' could end the data or begin a comment.
-std::string as_script(const Json& data) {
-  std::string script;
-  for (const char c : data.dump(-1, ' ', false, Json::error_handler_t::replace)) {
-    if (c == '<') {
-      script += "\\u003c";
-    } else {
-      script += c;
-    }
-  }
-  return script;
+Json lesson_link(std::size_t place) {
+  if (place >= lessons().size()) return nullptr;
+  return {{"file", lessons()[place].name + ".html"}, {"title", lessons()[place].title}};
 }
 
-std::string filled_page(const Json& data) {
-  std::string page(page_file("report.html"));
-  const auto fill = [&](std::string_view mark, const std::string& content) {
-    page.replace(page.find(mark), mark.size(), content);
-  };
-  // The modules become one script, since a page that is a file cannot import others.
-  std::string script;
-  for (const char* name : {"run.js", "axis.js", "sheet.js", "clients.js", "diagram.js",
-                           "latency.js", "panels.js", "main.js"}) {
-    std::string_view module = page_file(name);
-    while (!module.empty()) {
-      std::string_view line = module.substr(0, module.find('\n') + 1);
-      module.remove_prefix(line.size());
-      if (line.starts_with("export ")) line.remove_prefix(std::string_view("export ").size());
-      if (!line.starts_with("import ")) script += line;
-    }
-  }
-  fill("/*STYLE*/", std::string(page_file("report.css")));
-  fill("/*SCRIPT*/", script);
-  fill("/*DATA*/", as_script(data));
-  return page;
+void add_lesson(const LessonPage& page, Json& data) {
+  const Lesson& lesson = lessons().at(page.place);
+  const auto& [line, from, to, effect] = lesson.change;
+  data["story"]["opening"] = lesson.opening;
+  data["story"]["closing"] = lesson.closing;
+  data["lesson"] = {{"number", page.place + 1},
+                    {"count", lessons().size()},
+                    {"title", lesson.title},
+                    {"change", {{"line", line}, {"from", from}, {"to", to}, {"effect", effect}}},
+                    {"command", harmless(page.command)},
+                    {"previous", page.place == 0 ? Json() : lesson_link(page.place - 1)},
+                    {"next", lesson_link(page.place + 1)}};
 }
 
 }  // namespace
 
 std::string report_page(const Journal& journal, const std::optional<Violation>& violation,
-                        std::string_view source) {
+                        std::string_view source, const std::optional<LessonPage>& lesson) {
   constexpr std::size_t kMostBytes = 5'000'000;
   const Explanation explanation = explain(journal, violation);
   const std::vector<Moment> times = event_times(journal);
@@ -271,7 +281,8 @@ std::string report_page(const Journal& journal, const std::optional<Violation>& 
     Json data = PageData(journal, std::min(begin, journal.end)).take();
     about["shownEvents"] = std::ranges::count_if(times, [&](Moment time) { return time >= begin; });
     data["about"] = about;
-    std::string page = filled_page(data);
+    if (lesson) add_lesson(*lesson, data);
+    std::string page = assemble_report(data.dump(-1, ' ', false, Json::error_handler_t::replace));
     if (page.size() < kMostBytes || shown == 0) return page;
   }
 }

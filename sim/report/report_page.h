@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -9,11 +10,14 @@
 
 namespace anchor::sim {
 
+// What makes a report the page of a lesson.
+struct LessonPage {
+  std::size_t place = 0;  // in lessons()
+  std::string command{};  // runs its trace again
+};
+
 // Returns one HTML page that needs no other file. Of a long run it shows the last events.
 std::string report_page(const Journal& journal, const std::optional<Violation>& violation,
-                        std::string_view source);
-
-// The files of sim/report/page/, as the build embeds them.
-std::string_view page_file(std::string_view name);
+                        std::string_view source, const std::optional<LessonPage>& lesson = {});
 
 }  // namespace anchor::sim

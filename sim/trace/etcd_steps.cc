@@ -39,7 +39,7 @@ void EtcdSteps::begin(const Node& node) {
   if (call.caller.user != UserId() &&
       (request == nullptr || caller_matters_only_for_rights(request->body)) &&
       !driver_.model().rights(driver_.checker().commit_index()).enabled)
-    note(*next_.line, "the caller's rights are not checked before 'access on'");
+    note(*next_.line, "the caller's permissions are not checked before 'access on'");
 }
 
 void EtcdSteps::follow_watches(const EtcdEvent& event, WatchLines& lines) const {

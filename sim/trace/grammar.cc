@@ -426,6 +426,7 @@ void visit_settings(const Visit& visit) {
   of_setup("damaged-states", &Setup::damaged_states);
   of_setup("clock-jumps", &Setup::clock_jumps);
   of_setup("trusts-any-clock", &Setup::trusts_any_clock);
+  of_setup("waits-for-harm", &Setup::waits_for_harm);
   of_setup("steady", &Setup::steady);
 }
 

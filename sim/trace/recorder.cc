@@ -9,6 +9,7 @@ namespace anchor::sim {
 void Recorder::observe(Driver& driver) {
   world_ = &driver.world();
   trace_.setup = world_->setup();
+  trace_.recorded = true;
   driver.world().add_witness(names_.emplace(driver.checker()));
   driver.world().add_witness(*this);
   driver.before_recovery = [this](const Load& load) {

@@ -291,8 +291,10 @@ class Replayer {
 }  // namespace
 
 SimulationResult replay(const Trace& trace, const ReplayOptions& options) {
+  ReplayOptions chosen = options;
+  if (trace.recorded) chosen.noted = nullptr;
   return run_world(trace.setup, options.observe,
-                   [&](Driver& driver) { Replayer(driver, options).run(trace); });
+                   [&](Driver& driver) { Replayer(driver, chosen).run(trace); });
 }
 
 void judge_expected_violation(const Trace& trace, SimulationResult& result) {

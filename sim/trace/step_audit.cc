@@ -21,7 +21,7 @@ void StepAudit::performing(const Action& action, RequestId first) {
     asked_.emplace(first, Asked{line_, *request});
     if (request->caller.user != UserId() && caller_matters_only_for_rights(request->body) &&
         !driver_.model().rights(driver_.checker().commit_index()).enabled)
-      note(*line_, "the caller's rights are not checked before 'access on'");
+      note(*line_, "the caller's permissions are not checked before 'access on'");
   }
   if (const auto* abandon = std::get_if<Abandon>(&resolved)) asked_.erase(abandon->request);
   if (const auto* watch = std::get_if<Watch>(&resolved)) watches_[watch->watcher] = line_;

@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::string_view kMagic = "anchor-trace";
 constexpr std::string_view kVersion = "1";
+constexpr std::string_view kRecorded = "recorded";
 
 // Checks steps in their order.
 class StepReader {
@@ -49,13 +50,19 @@ class TraceParser {
     if (text.contains('\0'))
       return failure("this is not text in UTF-8; save a trace in that encoding");
     std::string note;
-    auto words = split_words(text, &note);
+    std::string_view comment;
+    auto words = split_words(text, &note, &comment);
     if (!words) return std::unexpected(words.error());
+    story_.take_comment(comment);
     if (words->empty()) return {};
-    if (!std::exchange(begun_, true)) return check_version(*words);
+    if (!std::exchange(begun_, true)) {
+      story_.end_head_line();
+      return check_version(*words);
+    }
     TraceLine line{.words = *std::move(words), .number = number};
     if (!note.empty()) trace_.notes.push_back({line, note});
-    const bool of_head = is_setting(line.verb()) || SettingSynonyms::has(line.verb());
+    const bool of_head =
+        is_setting(line.verb()) || SettingSynonyms::has(line.verb()) || is_recorded_mark(line);
     auto taken = of_head ? take_setting(line) : take_step(std::move(line));
     if (!taken && !note.empty()) return failure(taken.error().message + " (" + note + ")");
     return taken;
@@ -77,13 +84,23 @@ class TraceParser {
     if (background.straggler_ppm == 0) note_if_set("longest-straggler", "stragglers");
     if (!background.bandwidth.limited()) note_if_set("packet-loss", "bandwidth");
     if (background.drift_ppm == 0) note_if_set("drift-at-bound", "clock-drift");
+    trace_.story = story_.finish();
     return std::move(trace_);
   }
 
  private:
+  static bool is_recorded_mark(const TraceLine& line) {
+    return line.words.size() == 1 && line.verb() == kRecorded;
+  }
+
   Result<void> take_setting(const TraceLine& line) {
     if (steps_)
       return failure(in_quotes(line.verb()) + " belongs to the head, before the first step");
+    story_.end_head_line();
+    if (is_recorded_mark(line)) {
+      trace_.recorded = true;
+      return {};
+    }
     last_setting_ = line.number;
     for (const std::string& word : line.words) {
       if (!is_setting(word) && !SettingSynonyms::has(word)) continue;
@@ -106,6 +123,7 @@ class TraceParser {
   }
 
   Result<void> take_step(TraceLine written) {
+    story_.end_step(written.number);
     if (written.verb().front() >= '0' && written.verb().front() <= '9') {
       const auto time = parse_duration(written.verb(), 0s, Syntax::kLongest);
       if (!time)
@@ -140,13 +158,14 @@ class TraceParser {
   std::size_t last_setting_ = 1;
   std::map<std::string, std::size_t> settings_;  // their lines
   SettingSynonyms synonyms_;
+  StoryReader story_;
   std::optional<StepReader> steps_;
 };
 
 }  // namespace
 
 std::size_t Trace::line_count() const {
-  return 1 + write_settings(setup).size() + lines.size();
+  return (recorded ? 2 : 1) + write_settings(setup).size() + lines.size();
 }
 
 Result<Trace> parse_trace(std::string_view text) {
@@ -170,6 +189,7 @@ Result<void> add_line(Trace& trace, std::string_view text, std::size_t number) {
 
 std::string trace_text(const Trace& trace) {
   std::string text = std::string(kMagic) + " " + std::string(kVersion) + "\n";
+  if (trace.recorded) text += std::string(kRecorded) + "\n";
   for (const Words& setting : write_settings(trace.setup)) text += join_words(setting) + "\n";
   const bool fine = std::ranges::any_of(trace.lines, [](const TraceLine& line) {
     return line.at && (*line.at - Instant()) % 1ms != 0us;

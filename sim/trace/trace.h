@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "sim/trace/story.h"
 #include "sim/trace/words.h"
 #include "sim/world/setup.h"
 
@@ -41,6 +42,10 @@ struct Trace {
   Setup setup{};
   std::vector<TraceLine> lines{};
   std::vector<LineNote> notes{};  // on its text; a replay reports them
+  // Whether the simulator wrote the steps. Its clients and faults do much that would be a slip in a
+  // person's trace, so a replay gives no notes.
+  bool recorded = false;
+  Story story{};  // trace_text() leaves it out
 };
 
 // An error begins with the number of its line and a colon.

@@ -68,7 +68,7 @@ std::string note_on_word(std::string_view word, std::string_view rest) {
 
 }  // namespace
 
-Result<Words> split_words(std::string_view line, std::string* note) {
+Result<Words> split_words(std::string_view line, std::string* note, std::string_view* comment) {
   Words words;
   while (!line.empty() && line.front() != '#') {
     Result<std::size_t> size =
@@ -80,6 +80,7 @@ Result<Words> split_words(std::string_view line, std::string* note) {
       *note = note_on_word(line.substr(0, *size), line.substr(*size));
     line.remove_prefix(*size);
   }
+  if (comment != nullptr) *comment = line;
   return words;
 }
 

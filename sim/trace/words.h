@@ -14,8 +14,9 @@ namespace anchor::sim {
 using Words = std::vector<std::string>;
 
 // Splits at white space, up to a comment. Each parenthesis is a word. If the line may
-// not split as its writer meant, `note` gets the reason.
-Result<Words> split_words(std::string_view line, std::string* note = nullptr);
+// not split as its writer meant, `note` gets the reason. `comment` gets the rest, from the '#' on.
+Result<Words> split_words(std::string_view line, std::string* note = nullptr,
+                          std::string_view* comment = nullptr);
 std::string join_words(const Words& words);
 
 // Returns a word for any bytes, in quotes if they are not plain or `always_quoted` is set.

@@ -95,6 +95,8 @@ struct Setup {
   bool clock_jumps = false;
   // Checks leaders' leases although the clocks are not sound, to show that the limit is needed.
   bool trusts_any_clock = false;
+  // Lets leases fail in the servers, until a client reads a value that was overwritten.
+  bool waits_for_harm = false;
   // Checks what is promised for links and disks that are only slow (SteadyChecks).
   bool steady = false;
 };
@@ -119,7 +121,7 @@ inline bool clocks_sound(const Setup& setup) {
 
 // Returns whether lease reads may be sent, and must be linearizable.
 inline bool leases_promised(const Setup& setup) {
-  return clocks_sound(setup) || setup.trusts_any_clock;
+  return clocks_sound(setup) || setup.trusts_any_clock || setup.waits_for_harm;
 }
 
 Replica::Options replica_options(const Setup& setup, Duration election_timeout, std::uint64_t seed);

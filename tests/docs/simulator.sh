@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # simulator.sh ANCHOR_SIM [--long]: runs what the manual's pages on the simulator show. --long runs
-# the two examples that compute for seconds instead: a whole seed, and shrinking a violation.
+# the example that computes for seconds instead: a whole seed.
 set -euo pipefail
 PATH=$(dirname "$(realpath "$1")"):$PATH
 docs=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../../docs")
@@ -22,22 +22,34 @@ exits() {
 }
 
 if [[ ${2:-} == --long ]]; then
-  printed=$(anchor-sim run --seed 7)
-  grep -qxF "$printed" "$docs/internals/simulator.md" || fail "the manual lacks: $printed"
-
-  mapfile -t commands < <(sed -n 's/^\$ //p' "$docs/internals/replaying.md")
-  ((${#commands[@]} == 4)) || fail "the way to the picture has ${#commands[@]} commands"
-  exits 2 '*violated*invariant=promise-broken*hash=*' sh -c "${commands[0]}"
-  exits 2 "*$(grep -o 'hash=.*' <<<"$printed")*" anchor-sim replay run.trace
-  # The default budget would make the result depend on the machine's speed.
-  exits 0 'events * -> * invariant=promise-broken *' sh -c "${commands[1]} --budget 1000s"
-  (($(wc -l <short.trace) <= 40)) || fail "the trace is still long: $(<short.trace)"
-  exits 0 'promise-broken is violated*section 6.4.1*clocks drift*led in term*' \
-    sh -c "${commands[2]}"
-  exits 0 'report.html: promise-broken is violated*' sh -c "${commands[3]}"
-  grep -q '<canvas' report.html || fail "the report has no diagram"
+  while IFS= read -r line; do
+    grep -qxF "$line" "$docs/internals/simulator.md" || fail "the manual lacks: $line"
+  done <<<"$(anchor-sim run --seed 7 2>&1)"
   exit
 fi
+
+mapfile -t commands < <(sed -n 's/^\$ //p' "$docs/internals/replaying.md")
+((${#commands[@]} == 4)) || fail "the way to the picture has ${#commands[@]} commands"
+exits 3 '*violated*invariant=reads-overwritten-value*hash=*' sh -c "${commands[0]}"
+exits 3 "violated*$(grep -o 'hash=.*' <<<"$printed")*" anchor-sim replay run.trace
+exits 0 'events * -> * invariant=reads-overwritten-value *' sh -c "${commands[1]}"
+exits 0 'A client read a value that*6.4.1*clocks drift*led in term*' sh -c "${commands[2]}"
+exits 0 'report.html: A client read a value that*' sh -c "${commands[3]}"
+grep -q '<canvas' report.html || fail "the report has no diagram"
+
+# The last lesson is that shrunk trace, with comments.
+exits 0 'wrote 8 lessons; open my lessons/index.html *' anchor-sim lessons 'my lessons'
+lesson='my lessons/8-drifting-clocks.trace'
+[[ $(sed -n 's/^# \$ //p' "$lesson") == "${commands[0]}"$'\n'"${commands[1]}" ]] ||
+  fail "the last lesson has other commands than the manual"
+grep -vE '^(#|$|expect)' "$lesson" | diff - short.trace || fail "the last lesson is outdated"
+
+# A reader's experiment stays, and the page's command runs it.
+sed -i 's/^waits-for-harm$/max-clock-drift 40%/' "$lesson"
+exits 0 '*8-drifting-clocks.trace differs from the lesson*' anchor-sim lessons 'my lessons'
+again=$(grep -oP '"command":"\K[^"]*' "${lesson%.trace}.html")
+exits 0 'my lessons/changed.html: The cluster kept all its promises*' sh -c "$again"
+exits 1 '*cannot create short.trace/lessons: *' anchor-sim lessons short.trace/lessons
 
 sed -n '/^```trace$/,/^```$/{/^```/!p}' "$docs/internals/traces.md" >example.trace
 exits 0 'held *' anchor-sim replay example.trace

@@ -46,7 +46,7 @@ check_page() {
 check_page anchor
 check_page anchorctl
 check_page anchor-sim
-for verb in run swarm profiles replay shrink explain report try; do
+for verb in run swarm profiles replay shrink explain report lessons try; do
   check_page anchor-sim "$verb"
 done
 prints '*EXAMPLES*--learner*EXIT STATUS*' man anchorctl-member-add

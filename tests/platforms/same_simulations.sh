@@ -3,7 +3,7 @@
 # hash of all events, for a seed of each profile and for some more of the default one.
 set -euo pipefail
 
-profiles=$("$1/anchor-sim" profiles | cut -f 1 | grep -vx skew)
+profiles=$("$1/anchor-sim" profiles | cut -f 1 | grep -v ^skew)
 
 simulate() {
   local profile seed=100

@@ -143,5 +143,13 @@ TEST(Lessons, ChangedStoriesGoOnAsAnnounced) {
   }
 }
 
+TEST(Lessons, ShorterLeasePreventsTheStaleRead) {
+  const Trace trace = parsed(lessons().back().changed_text());
+  const SimulationResult result = replay(trace);
+  EXPECT_FALSE(result.violation) << result.violation->detail;
+  EXPECT_EQ(result.writes, 2U);
+  EXPECT_EQ(result.reads, 0U);
+}
+
 }  // namespace
 }  // namespace anchor::sim::lessons_test

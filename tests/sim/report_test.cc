@@ -34,10 +34,10 @@ TEST(Explanation, TellsWhoLedWhatWasCutAndWhatBrokeWhichPromise) {
       chronicle(parsed(file_text(source_path("tests/regressions/lease-needs-clocks.trace"))));
   const std::string text =
       std::regex_replace(explanation_text(explain(journal, violation)), std::regex("\\s+"), " ");
-  for (const char* part :
-       {"promise-broken is violated at", "dissertation, section 6.4.1", "n1 led in term 2",
-        "n1 cut from n2, n3", "It happened when n2 took a step",
-        "n1: put k old -> ok at revision 2", "log: 1 of term 1, 2-3 of term 2"}) {
+  for (const char* part : {"A new leader could be elected", "the check 'promise-broken' found",
+                           "dissertation, section 6.4.1", "n1 led in term 2", "n1 cut from n2, n3",
+                           "It happened when n2 took a step", "n1: put k old -> ok at revision 2",
+                           "log: 1 of term 1, 2-3 of term 2"}) {
     EXPECT_TRUE(text.contains(part)) << part << " in: " << text;
   }
 }

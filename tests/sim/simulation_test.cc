@@ -25,9 +25,9 @@ std::string what(const SimulationResult& result) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0x2b2883a52796bd86, 0xce8cb4e6d9fec9e5,
+  constexpr std::array<std::uint64_t, 5> kHashes = {0x67623d3d03ec4161, 0xce8cb4e6d9fec9e5,
                                                     0xcdfd7502c460df9a, 0xf3c7ab1bc8ae3369,
-                                                    0xb7f5931dce8ac084};
+                                                    0xbad19a878f63d487};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }
@@ -55,9 +55,9 @@ TEST_P(EachProfile, Holds) {
   }
 }
 
-// The last profile is "skew", which must not hold.
+// The last two profiles, "skew" and "skew-harm", must not hold.
 INSTANTIATE_TEST_SUITE_P(Simulation, EachProfile,
-                         testing::Range<std::size_t>(0, profiles().size() - 1),
+                         testing::Range<std::size_t>(0, profiles().size() - 2),
                          [](const auto& each) { return std::string(profiles()[each.param].name); });
 
 // Shows that lease reads need the limit on clock drift, and that the simulator detects when it is
@@ -75,6 +75,14 @@ TEST(Simulation, ExcessiveClockDriftBreaksOnlyLeases) {
         << what(result);
   }
   EXPECT_TRUE(broken);
+}
+
+TEST(Simulation, ExcessiveClockDriftHarmsAClient) {
+  std::optional<Violation> violation;
+  for (std::uint64_t seed = 1; seed <= 100 && !violation; ++seed)
+    violation =
+        simulate({.seed = seed, .time = 10s, .profile = find_profile("skew-harm")}).violation;
+  EXPECT_EQ(violation.value_or(Violation()).invariant, "reads-overwritten-value");
 }
 
 TEST(Simulation, CalmProfileHasNoFaults) {

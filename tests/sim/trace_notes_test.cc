@@ -19,6 +19,13 @@ std::string notes_of(std::string lines) {
   return notes;
 }
 
+TEST(TraceNotes, AreNotGivenOnARecordedTrace) {
+  EXPECT_NE(notes_of("1s heal;2s end"), "");
+  EXPECT_EQ(notes_of("recorded;1s heal;2s end"), "");
+  const Trace trace = record({.seed = 3, .time = 1s, .profile = find_profile("calm")}).trace;
+  EXPECT_TRUE(parsed(trace_text(trace)).recorded);
+}
+
 void expect_in_trace(const std::string& lines, const std::string& note) {
   const std::string notes = notes_of(lines);
   EXPECT_TRUE(notes.contains(note)) << lines << " gives: " << notes;

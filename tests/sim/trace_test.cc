@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <map>
 #include <string>
 
 #include "core/base/random.h"
@@ -14,6 +15,26 @@
 
 namespace anchor::sim::trace_test {
 namespace {
+
+TEST(Story, HasTheCommentsBeforeBetweenAndAfterTheSteps) {
+  const Story story = parsed(
+                          "# Title\r\n#\r\n# First\n#   paragraph.\n# $ a command\n# Then text.\n"
+                          "anchor-trace 1\n"
+                          "servers 5  # a setting\n"
+                          "\n"
+                          "## One.\n\n# Two.\n"
+                          "elect n1\n"
+                          "put k \"# no comment\"\n"
+                          "heal  # at \x1b the end\n"
+                          "# Last.\n# change: a\n# to: b\n# c")
+                          .story;
+  using Texts = Story::Paragraphs;
+  EXPECT_EQ(story.opening,
+            (Texts{"Title", "First paragraph.", "$ a command", "Then text.", "a setting"}));
+  EXPECT_EQ(story.narration,
+            (std::map<std::size_t, Texts>{{13, {"One.", "Two."}}, {15, {"at \\x1b the end"}}}));
+  EXPECT_EQ(story.closing, (Texts{"Last.", "change: a", "to: b c"}));
+}
 
 class RecordedRun : public testing::TestWithParam<std::size_t> {};
 
@@ -28,7 +49,11 @@ TEST_P(RecordedRun, HasSameHashWhenItsTextIsReplayed) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Trace, RecordedRun, testing::Range<std::size_t>(0, profiles().size()),
-                         [](const auto& each) { return std::string(profiles()[each.param].name); });
+                         [](const auto& each) {
+                           std::string name(profiles()[each.param].name);
+                           std::ranges::replace(name, '-', '_');
+                           return name;
+                         });
 
 TEST(Trace, RecordingDoesNotChangeRun) {
   const SimulationOptions options{.seed = 2, .time = 3s, .profile = find_profile("default")};

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace anchor::sim {
+
+// The comments of a trace, as paragraphs without line breaks.
+struct Story {
+  using Paragraphs = std::vector<std::string>;
+
+  Paragraphs opening{};  // before the trace's first line, and among its settings
+  // By the line of the step that they precede or end.
+  std::map<std::size_t, Paragraphs> narration{};
+  Paragraphs closing{};  // after the last step
+};
+
+// Collects a story from the lines of a trace, in their order.
+class StoryReader {
+ public:
+  // Takes the comment of each line, from its '#' on; an empty text if the line has none. A
+  // paragraph ends there, at an empty comment, and before a command ("$ ") or a lesson's label
+  // ("change: ", "to: ", "then: ").
+  void take_comment(std::string_view comment);
+  // These give the comments so far to the line that has just been read.
+  void end_head_line();
+  void end_step(std::size_t line);
+
+  Story finish();
+
+ private:
+  void move_pending_to(Story::Paragraphs& paragraphs);
+
+  Story story_;
+  Story::Paragraphs pending_;
+  bool in_paragraph_ = false;
+};
+
+}  // namespace anchor::sim
