@@ -102,7 +102,8 @@ struct AgentState {
   AgentLog log{context, meters};
   UsableEndpoints endpoints{};
   Removal of_claims{log, "old claims stay, which are empty objects"};
-  Removal of_objects{log, "expired objects stay; run 'anchorctl backup prune' with that right"};
+  Removal of_objects{
+      log, "expired objects stay; run 'anchorctl backup prune' as a user who may delete them"};
   Removal of_uploads{log, "parts of interrupted uploads stay; let a lifecycle rule abort them"};
   // By how much the server's clock is ahead; zero unless that exceeds kClocksDifferMs.
   std::atomic<std::uint64_t> server_ahead_ms = 0;

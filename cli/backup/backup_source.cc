@@ -360,7 +360,7 @@ std::expected<Replay, Failure> Source::advance_within(Place place, const Point& 
       if (!advanced && !replay->has_wrong_data() &&
           advanced.error().kind != Error::Kind::kUnreachable) {
         print_warning(advanced.error().message +
-                          "; changes of users, rights and settings from there on are not included",
+                          "; changes of users, roles and settings from there on are not included",
                       *context_);
         return replay;
       }

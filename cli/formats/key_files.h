@@ -8,7 +8,7 @@
 
 namespace anchor::cli {
 
-// Keys as a directory with one file for each (the format "dir" in docs/operate/moving-data.md).
+// Keys as a directory with one file for each (the format "dir" in docs/reference/import-export.md).
 
 // Writes a key's file below `directory`, whatever bytes the key has. Requires: the directory has
 // only files from this function, and keys are written in ascending order.

@@ -8,7 +8,7 @@
 
 namespace anchor::cli {
 
-// A form of keys as text (docs/operate/moving-data.md).
+// A form of keys as text (docs/reference/import-export.md).
 struct TextFormat {
   std::string name{};  // "jsonl", "consul" or "csv"; for reading also "etcd-json"
   // In CSV, cells that a spreadsheet would run are neither guarded nor restored.

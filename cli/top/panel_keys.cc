@@ -11,7 +11,7 @@ namespace anchor::cli::top {
 void draw_keys(const Area& area, const Model& model) {
   const KeyPage* const page = model.browser.page();
   if (model.browser.denied())
-    area.write(0, 2, "no right to read these keys; / selects a prefix", kFaint);
+    area.write(0, 2, "no permission to read these keys; / selects a prefix", kFaint);
   if (page == nullptr) return;
   if (page->keys.empty()) area.write(0, 2, "no keys", kFaint);
   const int count = static_cast<int>(page->keys.size());

@@ -14,7 +14,7 @@ using io::HttpMethod;
 class WhoamiVerb final : public Verb {
  public:
   VerbHelp help() const override {
-    return {"whoami", "show your user, and the rights of all its roles", "anchorctl whoami"};
+    return {"whoami", "show your user, and the permissions of all its roles", "anchorctl whoami"};
   }
   ExitCode run(const Context& context) const override {
     return show_access(ask_json(context.client, {.target = "/auth"}), context, [](const Json& own) {
@@ -62,7 +62,7 @@ class AuthStatusVerb final : public Verb {
 class AuthEnableVerb final : public Verb {
  public:
   VerbHelp help() const override {
-    return {"auth enable", "switch access control on; needs a user with the right root",
+    return {"auth enable", "switch access control on; needs a user with the 'root' permission",
             "anchorctl user add root --role root        prints the token; keep it\n"
             "ANCHOR_TOKEN=... anchorctl auth enable"};
   }

@@ -167,9 +167,9 @@ class CompressionVerb final : public Verb {
   std::expected<Json, Failure> change_excluded(const Json& before, const Context& context) const {
     // A list without the hidden prefixes would remove them.
     if (number_in(before, "hidden_prefixes") > 0) {
-      return std::unexpected(Failure{ExitCode::kDenied,
-                                     "changing the excluded prefixes needs the right operate",
-                                     "'anchorctl whoami' shows your rights"});
+      return std::unexpected(Failure{
+          ExitCode::kDenied, "changing the excluded prefixes needs the 'operate' permission",
+          "'anchorctl whoami' shows your permissions"});
     }
     auto prefixes = excluded_in(before);
     if (!prefixes) return std::unexpected(prefixes.error());

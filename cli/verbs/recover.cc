@@ -121,7 +121,7 @@ std::optional<Failure> unchecked_server(const std::string& endpoint,
   if (!found) return std::nullopt;
   return Failure{found->code, "cannot check whether the old cluster still works: " + found->cause,
                  "nothing was written; stop that server, or give its --tls-ca and credentials with "
-                 "the right monitor"};
+                 "the 'monitor' permission"};
 }
 
 // Returns a failure if a member of the old cluster knows a leader, or if a successor runs.

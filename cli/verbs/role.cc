@@ -51,7 +51,7 @@ class RoleVerb : public Verb {
 class RoleSetVerb final : public RoleVerb {
  public:
   VerbHelp help() const override {
-    return {"role set", "create a role, or replace all of its rights",
+    return {"role set", "create a role, or replace all of its permissions",
             "anchorctl role set app --read app/ --write app/ --read config/\n"
             "anchorctl role set shard --read a n        the keys from a to before n\n"
             "anchorctl role set audit --read ''         all keys\n"
@@ -135,7 +135,7 @@ class RoleSetVerb final : public RoleVerb {
 class RoleListVerb final : public Verb {
  public:
   VerbHelp help() const override {
-    return {"role list", "show all roles and their rights", "anchorctl role list"};
+    return {"role list", "show all roles and their permissions", "anchorctl role list"};
   }
   ExitCode run(const Context& context) const override {
     return show_access(ask_json(context.client, {.target = "/auth/roles"}), context,
@@ -146,7 +146,7 @@ class RoleListVerb final : public Verb {
 class RoleShowVerb final : public RoleVerb {
  public:
   VerbHelp help() const override {
-    return {"role show", "show a role's rights", "anchorctl role show app"};
+    return {"role show", "show a role's permissions", "anchorctl role show app"};
   }
   ExitCode run(const Context& context) const override {
     return show_access(ask_json(context.client, {.target = target()}), context,

@@ -206,7 +206,7 @@ class UserTokenVerb final : public UserVerb {
 class UserPasswordVerb final : public Verb {
  public:
   VerbHelp help() const override {
-    return {"user password", "change your own password; needs the old one, and no right",
+    return {"user password", "change your own password; needs the old one, and no permission",
             "anchorctl --user anna user password        asks for the old and the new one\n"
             "anchorctl user password anna --old-password-file old --password-file new"};
   }
@@ -248,7 +248,7 @@ class UserPasswordVerb final : public Verb {
 class UserRotateVerb final : public Verb {
  public:
   VerbHelp help() const override {
-    return {"user rotate", "replace your own token, and print the new one; needs no right",
+    return {"user rotate", "replace your own token, and print the new one; needs no permission",
             "ANCHOR_TOKEN=$(cat token) anchorctl user rotate > token.new && mv token.new token"};
   }
   ExitCode run(const Context& context) const override {

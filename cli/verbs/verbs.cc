@@ -55,7 +55,7 @@ std::span<const VerbGroup> verb_groups() {
       {"member", "show and change the cluster's members"},
       {"auth", "switch access control on or off, or show its state"},
       {"user", "show and change users, their tokens and passwords"},
-      {"role", "show and change roles and their rights"},
+      {"role", "show and change roles and their permissions"},
       {"cert", "create certificates for TLS"},
       {"backup", "back up a cluster continuously, and restore any point"},
       {"snapshot", "save, verify and restore snapshot files"},

@@ -159,7 +159,7 @@ Result<void> read_anchor_part(const Bolt& database, EtcdOrigin origin, EtcdState
   if (*outdated) {
     state.keys.note(
         "etcd has used this database since anchor wrote it, so only etcd's users count: anchor's "
-        "tokens, other rights and settings are not restored");
+        "tokens, other permissions and settings are not restored");
     return {};
   }
   std::optional<std::string> retired;

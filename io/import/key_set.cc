@@ -137,7 +137,8 @@ std::optional<std::string> KeySet::note_on_compact() const {
     if (!origin_ && !access_->grants(*user, kv::Right::kOperate)) names.push_back(name);
   }
   if (names.empty()) return std::nullopt;
-  return "in anchor, Compact needs the right operate, which these users lack: " + some_names(names);
+  return "in anchor, Compact needs the 'operate' permission, which these users lack: " +
+         some_names(names);
 }
 
 std::vector<std::string> KeySet::notes() const {

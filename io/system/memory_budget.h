@@ -15,7 +15,7 @@ struct MemoryUse {
   std::uint64_t allocated_bytes = 0;
 };
 
-// Divides the memory that a server may use (docs/operate/operating.md, "Memory").
+// Divides the memory that a server may use (docs/reference/resources.md, "Memory").
 class MemoryBudget {
  public:
   explicit MemoryBudget(std::uint64_t limit_bytes) : limit_bytes_(limit_bytes) {}

@@ -46,7 +46,7 @@ class WatchStreams::Stream final : private WatchPump::Reader {
     begun_ = true;
     ended_ = !std::holds_alternative<Watches::Events>(taken);
     if (std::holds_alternative<kv::Denied>(taken)) {
-      return ": the right to watch these keys has ended\n\n";
+      return ": the permission to watch these keys has ended\n\n";
     }
     if (const auto* resync = std::get_if<Watches::Resync>(&taken)) {
       part.clear();

@@ -193,8 +193,9 @@ class Watcher {
     // A server must not stop because a credential was revoked.
     constexpr int kClientDenied = 8;
     if (exit_code_of(status) == kClientDenied && !stopping_) {
-      std::cerr << "anchor: the screen needs a user with the right monitor, in ANCHOR_TOKEN or in "
-                   "anchorctl's configuration file. The server keeps running until Ctrl-C\n";
+      std::cerr
+          << "anchor: the screen needs a user with the 'monitor' permission, in ANCHOR_TOKEN or in "
+             "anchorctl's configuration file. The server keeps running until Ctrl-C\n";
       return;
     }
     client_code_ = exit_code_of(status);

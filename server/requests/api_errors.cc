@@ -510,7 +510,7 @@ ApiError access_denied(const kv::Denied& denied, bool names_keys) {
   message += denied.right == kv::Right::kOwner
                  ? " does not own this lease or session, or may not read the session's last "
                    "answer. Only root may end those from before access control"
-                 : " lacks the right " + std::string(right_name(denied.right));
+                 : " lacks the " + in_quotes(right_name(denied.right)) + " permission";
   if (names_keys && (denied.right == kv::Right::kRead || denied.right == kv::Right::kWrite))
     message += " on " + describe_keys(denied.keys);
   const char* const kind = denied.right == kv::Right::kOwner ? "not_owner" : "lacks_right";

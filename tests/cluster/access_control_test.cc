@@ -508,7 +508,8 @@ TEST_F(AccessOnOneServer, OnlyLogNamesKeysOfRolesAndRefusals) {
   expect_ok(node_.client(), "POST /v3/auth/role/revoke",
             R"({"role": "shop", "key": "cGF5cm9sbA=="})");
   const std::string events = expect_ok(node_.client(), "GET /events?from=1").dump();
-  EXPECT_TRUE(events.contains("lacks the right write") && events.contains("role/grant")) << events;
+  EXPECT_TRUE(events.contains("lacks the 'write' permission") && events.contains("role/grant"))
+      << events;
   for (const char* key : {"app/", "merger", "payroll"}) {
     EXPECT_TRUE(node_.logs(key));
     EXPECT_FALSE(events.contains(key)) << events;

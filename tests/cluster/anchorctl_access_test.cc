@@ -177,7 +177,7 @@ TEST_F(AnchorctlAccess, TopAsksForThePasswordAndPassesItToItsCommands) {
   ASSERT_TRUE(window.shows("password of anna:"));
   window.type("sesame");
   window.press("Enter");
-  ASSERT_TRUE(window.shows("no right to read these keys")) << window.text();
+  ASSERT_TRUE(window.shows("no permission to read these keys")) << window.text();
   window.type(":auth status");
   window.press("Enter");
   EXPECT_TRUE(window.shows("anna")) << window.text();

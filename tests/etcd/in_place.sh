@@ -202,10 +202,10 @@ way_in() {
   program=(anchor)
   start 1 new 1
   expect_same_store first
-  await_log 1 'Compact needs the right operate, which these users lack: anna'
+  await_log 1 "Compact needs the 'operate' permission, which these users lack: anna"
   discard_m1
   expect '.*need feature level 5.*' import etcd.db --feature-level 4
-  expect '.*Compact needs the right operate, which these users lack: anna.*' import etcd.db
+  expect ".*needs the 'operate' permission, which these users lack: anna.*" import etcd.db
   start 1 new 1
   expect_same_store first
   as root:secret member add m2 --peer-urls "$(peer_url 2)" >/dev/null

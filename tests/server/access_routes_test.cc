@@ -123,7 +123,7 @@ TEST(AccessRoutes, IncompleteRangeNeverGrantsAllKeys) {
 TEST(AccessRoutes, RefusalNamesUserRightAndKeyOnOneLine) {
   EXPECT_EQ(body_of(answer(kGet, "/kv/a",
                            kv::Denied{kv::Right::kRead, "anna", kv::KeyRange::of_key("a\n")})),
-            "forbidden: the user 'anna' lacks the right read on the key 'a%0a'\n");
+            "forbidden: the user 'anna' lacks the 'read' permission on the key 'a%0a'\n");
 }
 
 TEST(AccessRoutes, DenialHasKindAndTextThatReleasedClientsRead) {

@@ -235,7 +235,7 @@ std::expected<Request, io::HttpResponse> parse_request(Method method,
   };
   if (method == Method::kUnimplemented) {
     return refuse({Code::kUnimplemented, "anchor does not serve " + in_quotes(request.target) +
-                                             "; see docs/use/etcd.md"});
+                                             "; see docs/reference/etcd-api.md"});
   }
   if (method == Method::kNotFound) {
     return refuse({request.grpc ? Code::kUnimplemented : Code::kNotFound,

@@ -115,7 +115,7 @@ monitoring:
   interval: 15s
   # The value of the label `cluster`. Default: NAMESPACE/NAME.
   cluster: ""
-  # With access control: has the file `token`, of a user with the right `monitor`.
+  # With access control: has the file `token`, of a user with the `monitor` permission.
   tokenSecretName: ""
   # Has Prometheus's client certificate: tls.crt and tls.key.
   tlsSecretName: ""
