@@ -56,8 +56,7 @@ std::vector<monitor::Warning> EtcdRuleWarnings::find(const kv::Access& access,
   if (follows_etcd && !root_can_log_in) {
     found.push_back(
         {"no user with the 'root' permission has a password or token, so only a client certificate "
-         "can "
-         "manage users",
+         "can manage users",
          "without one, see 'If the root token is lost' in docs/operate/access-control.md",
          certificates_name_users_});
   }

@@ -543,13 +543,18 @@ ApiError passwords_busy() {
 }
 
 ApiError change_refused(const kv::ChangeRefused& refused) {
+  // The store's texts are part of its results, which released feature levels have frozen.
+  constexpr std::string_view kFrozenName = "the right root";
+  std::string message = refused.message;
+  if (const std::size_t at = message.find(kFrozenName); at != std::string::npos)
+    message.replace(at, kFrozenName.size(), "the 'root' permission");
   const auto conflict = [&](std::string_view code) {
-    return ApiError{.status = 409, .code = code, .message = refused.message};
+    return ApiError{.status = 409, .code = code, .message = message};
   };
   switch (refused.reason) {
     case kv::ChangeRefused::Reason::kNotFound:
     case kv::ChangeRefused::Reason::kNotGranted:
-      return not_found(refused.message);
+      return not_found(message);
     case kv::ChangeRefused::Reason::kExists:
       return conflict("already_exists");
     case kv::ChangeRefused::Reason::kLastRoot:
@@ -561,7 +566,7 @@ ApiError change_refused(const kv::ChangeRefused& refused) {
     case kv::ChangeRefused::Reason::kInvalid:
       break;
   }
-  return bad_request(refused.message);
+  return bad_request(message);
 }
 
 ApiError feature_level_lowered() {

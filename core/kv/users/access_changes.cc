@@ -153,7 +153,7 @@ class Access::Editor {
 
   Edited operator()(const RecoverRoot& recover) {
     const User* root = tables_.oldest_root();
-    if (root == nullptr) return declined(Reason::kNotFound, "no user has the 'root' permission");
+    if (root == nullptr) return declined(Reason::kNotFound, "no user has the right root");
     User user = *take(root->name);
     // The command is repeated if its outcome was unknown.
     std::erase_if(user.tokens,
@@ -211,7 +211,7 @@ class Access::Editor {
     if (grants && grant.name == kRootRole && !as_etcd_) return AccessChanged{grant.name};
     Role role = *tables_.roles.at(grant.name);
     if (std::erase(role.read, grant.keys) + std::erase(role.write, grant.keys) == 0 && !grants)
-      return declined(Reason::kNotGranted, "the role has no permission on exactly these keys");
+      return declined(Reason::kNotGranted, "the role has no right on exactly these keys");
     if (grant.reads) role.read.push_back(grant.keys);
     if (grant.writes) role.write.push_back(grant.keys);
     return put(std::move(role));
@@ -223,7 +223,7 @@ class Access::Editor {
     if (found == tables_.users.end()) return no_such("user", kRootUser);
     const User& root = *found->second;
     if (!tables_.grants(root, Right::kRoot))
-      return declined(Reason::kNotGranted, "the user root lacks the 'root' permission");
+      return declined(Reason::kNotGranted, "the user root lacks the right root");
     if (!as_etcd_ && !root.password && root.tokens.empty() && caller_ != &root) {
       return declined(Reason::kInvalid,
                       "the user root has no credential: give it a password, or send this request "
@@ -287,7 +287,7 @@ class Access::Editor {
     };
     const bool named = valid_name(role.name) || allows_etcd_name(role.name, original_.roles());
     if (!named || !std::ranges::all_of(role.rights, for_roles)) {
-      return declined(Reason::kInvalid, "the role's name or one of its permissions is invalid");
+      return declined(Reason::kInvalid, "the role's name or one of its rights is invalid");
     }
     if (role.read.size() + role.write.size() > kMaxRangesPerRole) {
       return over_limit("a role", kMaxRangesPerRole, "prefixes and ranges");
@@ -394,7 +394,7 @@ std::expected<AccessChanged, ChangeRefused> Access::apply(const ChangeAccess& co
   if (needs_root && changed->oldest_root() == nullptr && tables_->oldest_root() != nullptr) {
     return declined(
         Reason::kLastRoot,
-        "no user with the 'root' permission would remain: give it to another user first");
+        "no user with the right root would remain: give that right to another user first");
   }
   tables_ = std::move(changed);
   done->enabled = enabled();
