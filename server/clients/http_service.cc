@@ -505,13 +505,13 @@ void HttpService::answer(const AccessRequest& request, io::HttpTicket ticket) {
     member_->calls.take(with_secrets(request, *password_hash), ticket, by);
   };
   if (request.needs_secure_peers) {
-    const auto enable = [this, fail, propose](bool /*caught_up*/) {
-      const std::vector<raft::ServerId> insecure = node_->peers().insecure_members();
-      insecure.empty() || node_->access().enabled() ? propose("") : fail(insecure_peers(insecure));
-    };
-    // A follower may not have applied yet that access control was just switched off.
-    const bool may_lag = node_->access().enabled() && !node_->raft().is_leader();
-    return may_lag ? node_->catch_up(enable) : enable(true);
+    const std::vector<raft::ServerId> insecure = node_->peers().insecure_members();
+    if (insecure.empty()) return propose("");
+    if (!node_->access().enabled()) return fail(insecure_peers(insecure));
+    // A repetition needs no check, but this server may not know yet that access control is off.
+    return node_->catch_up([this, insecure, fail, propose](bool caught_up) {
+      caught_up && node_->access().enabled() ? propose("") : fail(insecure_peers(insecure));
+    });
   }
   if (!request.password) return propose("");
   const auto setter = request.command.is_of_own_credential() ? Passwords::Setter::kOwner
