@@ -600,7 +600,7 @@ Mix draw_skew_harm(Choices& /*choices*/) {
 
 constexpr std::array kProfiles = {
     Profile{"default", "all kinds of faults; the seed turns each on or off", draw_default},
-    Profile{"calm", "no faults", draw_calm},
+    Profile{"calm", "no faults before the check of the recovery", draw_calm},
     Profile{"network", "loss, delay, duplication, reordering, corruption, partitions, resets",
             draw_network},
     Profile{"crash", "crashes, pauses, clocks that drift and jump, slow disks", draw_crash},

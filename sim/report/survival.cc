@@ -40,7 +40,7 @@ constexpr auto kFaultNames = std::to_array<FaultName>({
     {FaultCounts::kCopies, "start from an old copy", "starts from old copies"},
     {FaultCounts::kClones, "cloned server", "cloned servers"},
     {FaultCounts::kClockJumps, "jump of a clock", "jumps of clocks"},
-    {FaultCounts::kChanges, "request to change the members", "requests to change the members"},
+    {FaultCounts::kChanges, "change of the members", "changes of the members"},
 });
 
 std::string counted(std::uint64_t count, const char* singular, const char* plural) {

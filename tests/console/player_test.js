@@ -181,3 +181,23 @@ test('each lesson plays to its end on a phone, and leads to the next', async (co
   await page.locator('#onward').getByText('All lessons').click();
   await shows(page, '#lessons a', titles.join('\n'));
 });
+
+// The player recognises these by the words of the simulator's events.
+test('the player shows expiring timeouts, a repair and the voters', async (context) => {
+  const page = await openReport(context, [
+    'feature-level 7',
+    '# A damaged server returns, and is removed.',
+    'elect n1',
+    'put k v',
+    'put k w',
+    'wait 20ms',
+    'cut n3 from others for 500ms',
+    'rot n3 record place 1 for 10ms',
+    'wait 2s',
+    'remove n3',
+    'wait 20ms',
+  ]);
+  const seen = await stepThrough(page, '#actors .server:has(.timeout) b, #actors .role, #members');
+  for (const part of [/,n1,follower/, /repairing/, /^voters n1, n2, n3,/, /joint with/])
+    assert.match(seen.join('\n'), new RegExp(part, 'm'));
+});

@@ -40,6 +40,14 @@ TEST(BadInput, IsRefusedInKeys) {
   });
 }
 
+TEST(BadInput, RootLeadsOnlyBrowsersToTheConsole) {
+  expect_refused({{kGet, "/", {{"Accept", "*/*"}}, "", "404 ", "no such route"}});
+  const auto response = std::get<HttpResponse>(
+      parse(kGet, "/", {{"Accept", "text/html,application/xhtml+xml,application/xml;q=0.9"}}));
+  EXPECT_EQ(response.status, 307);
+  EXPECT_TRUE(has_line(response, "Location: console"));
+}
+
 TEST(BadInput, IsRefusedInParametersOfReads) {
   expect_refused({
       {kGet, "/kv/a?consistency=fast", {}, "", "400 bad_parameter", "consistency"},

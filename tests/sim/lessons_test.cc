@@ -145,8 +145,11 @@ TEST(Lessons, ChangedStoriesGoOnAsAnnounced) {
 
 TEST(Lessons, ShorterLeasePreventsTheStaleRead) {
   const Trace trace = parsed(lessons().back().changed_text());
-  const SimulationResult result = replay(trace);
-  EXPECT_FALSE(result.violation) << result.violation->detail;
+  const auto skipped = [](const TraceLine& line, const std::string& reason) {
+    ADD_FAILURE() << "line " << line.number << " is skipped: " << reason;
+  };
+  const SimulationResult result = replay(trace, {.skipped = skipped});
+  EXPECT_EQ(result.violation.value_or(Violation()).detail, "");
   EXPECT_EQ(result.writes, 2U);
   EXPECT_EQ(result.reads, 0U);
 }
