@@ -33,8 +33,8 @@ have: anchor by anchorctl bench (C++, HTTP/1.1), and etcd by its Go client.
   connections. The rate is that of the events of all watchers together.
 
 A round runs every load on a new cluster of each system, one at a time; with "etcd" they take turns
-to be first. The table has the medians of the rounds, and a ratio is the median of the rounds'
-ratios. A run with errors does not count, and makes the command fail.`
+to be first. The table has the medians of the rounds, and the ratios of these medians.
+A run with errors does not count, and makes the command fail.`
 
 // A load is a row of the table.
 type load struct {
@@ -81,9 +81,9 @@ var ownClientTable = []line{
 	{"load", "{title}"},
 	{"clients", "{clients}"},
 	{"anchor's connections", "{connections}"},
-	{"anchor, per second", "{rate}"},
-	{"anchor / etcd", "{ratio.rate}"},
-	{"p99 latency, anchor / etcd", "{ratio.p99}"},
+	{"per second", pair("rate")},
+	{"ratio", "{ratio.rate}"},
+	{"p99 in ms", pair("p99/ms")},
 }
 
 // Returns the load that etcd gets in place of this one.
@@ -130,18 +130,18 @@ func compareInRounds(r *run, loads []load, sameClient bool) {
 	for _, version := range versions {
 		var rows []figures
 		for _, l := range loads {
-			var counted []figures
+			var anchors, etcds []figures
 			for _, round := range rounds {
 				ours, theirs := find(round[version], l.id()), find(round["etcd"], l.forEtcd().id())
 				if ours != nil && theirs != nil {
-					counted = append(counted, compared(ours, theirs))
+					anchors, etcds = append(anchors, ours), append(etcds, theirs)
 				}
 			}
 			if l.mode == "watch" && !sameClient {
 				l.clients, l.connections = watcherCount, watcherCount
 			}
-			if counted != nil {
-				rows = append(rows, medians(counted).add("",
+			if anchors != nil {
+				rows = append(rows, compared(medians(anchors), medians(etcds)).add("",
 					figures{"title": l.title, "clients": l.clients, "connections": l.connections}))
 			}
 		}
