@@ -510,7 +510,8 @@ void HttpService::answer(const AccessRequest& request, io::HttpTicket ticket) {
     if (!node_->access().enabled()) return fail(insecure_peers(insecure));
     // A repetition needs no check, but this server may not know yet that access control is off.
     return node_->catch_up([this, insecure, fail, propose](bool caught_up) {
-      caught_up && node_->access().enabled() ? propose("") : fail(insecure_peers(insecure));
+      if (!caught_up) return fail(change_not_applied(Refusal::kNoLeader));
+      node_->access().enabled() ? propose("") : fail(insecure_peers(insecure));
     });
   }
   if (!request.password) return propose("");

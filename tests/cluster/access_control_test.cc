@@ -456,6 +456,15 @@ TEST_F(AccessControl, RestartedServerStaysClosedWithAndWithoutQuorum) {
   expect_on_all(root_.bearer, "200");
 }
 
+// Without a leader, a server cannot know whether access control is still on.
+TEST_F(AccessControl, EnablingAgainNeedsNoConsentButALeader) {
+  const FastForward fast;
+  Node& node = cluster_.follower();
+  expect_ok(node.client(), "POST /auth/enable");
+  for (Node* other : cluster_.others(node)) other->kill();
+  EXPECT_EQ(verdict(node.client(), "POST /auth/enable"), "503 no_leader");
+}
+
 TEST_F(AccessControl, LostRootTokenIsReplacedThroughFileAndSighup) {
   Node& node = cluster_.follower();
   EXPECT_EQ(verdict(node.client(), "DELETE /auth/users/root"), "409 last_root");
