@@ -544,10 +544,17 @@ ApiError passwords_busy() {
 
 ApiError change_refused(const kv::ChangeRefused& refused) {
   // The store's texts are part of its results, which released feature levels have frozen.
-  constexpr std::string_view kFrozenName = "the right root";
+  constexpr std::array<std::pair<std::string_view, std::string_view>, 4> kRewordings{{
+      {"the right root", "the 'root' permission"},
+      {"that right", "that permission"},
+      {"no right on", "no permission on"},
+      {"its rights", "its permissions"},
+  }};
   std::string message = refused.message;
-  if (const std::size_t at = message.find(kFrozenName); at != std::string::npos)
-    message.replace(at, kFrozenName.size(), "the 'root' permission");
+  for (const auto& [frozen, shown] : kRewordings) {
+    if (const std::size_t at = message.find(frozen); at != std::string::npos)
+      message.replace(at, frozen.size(), shown);
+  }
   const auto conflict = [&](std::string_view code) {
     return ApiError{.status = 409, .code = code, .message = message};
   };
