@@ -53,7 +53,7 @@ func allNeighbours() []neighbour {
 		{"sorted-txn", 8, "128 such sorts in a transaction; each returns one key",
 			send("Txn", manySorts())},
 		{"pages-64", 64, "read ten keys at a past revision", readPastPage},
-		{"pages-256", 256, "the same", readPastPage},
+		{"pages-256", 256, "read ten keys at a past revision", readPastPage},
 		{"watches", 8, "500 watches that read the history; 205,000 events are one command",
 			watchHistory},
 		{"pipelines", 512, "500 pipelined reads of one key through the JSON gateway",

@@ -47,6 +47,8 @@ Each connection of a neighbour sends one command after another. By default, all 
 func neighboursTable(etcd string) []line {
 	return []line{
 		{"neighbour", "{title}"},
+		{"connections", "{connections}"},
+		{"the command of each", "{description}"},
 		{"anchor", "{p99 ms}"},
 		{etcd, "{etcd.p99 ms}"},
 		{"failures with etcd", "{etcd.failures}"},
@@ -123,9 +125,12 @@ func compareNeighbours(r *run) {
 			results[system], details = append(results[system], begun...), append(details, begun...)
 		}
 	}
-	for _, name := range selected {
-		rows = append(rows, compared(find(results["anchor"], name), find(results["etcd"], name)).
-			add("", figures{"title": name}))
+	for _, n := range allNeighbours() {
+		if r.selects(n.name) {
+			row := compared(find(results["anchor"], n.name), find(results["etcd"], n.name))
+			rows = append(rows, row.add("",
+				figures{"title": n.name, "connections": n.connections, "description": n.description}))
+		}
 	}
 	etcd := "etcd"
 	if r.has("systems", "etcd") {
