@@ -1,5 +1,6 @@
 // Finds the times between the processes of a member: kills, crashes and restarts.
 #include "io/incidents/found_faults.h"
+#include "io/incidents/symptoms.h"
 
 namespace anchor::incidents::rules {
 namespace {
@@ -32,6 +33,36 @@ std::vector<Downtime> downtimes_of(const MemberPast& member) {
     }
   }
   return downtimes;
+}
+
+// Returns when the member has first won an election in the span, other than by a handover.
+std::optional<Ms> election_won(const MemberPast& member, Span span) {
+  for (const Process& process : member.processes) {
+    std::optional<std::uint64_t> handed_term;
+    for (const record::LeaderChange& change : process.run->leader_changes) {
+      if (change.handed_over) handed_term = change.term;
+      const Ms time = process.time_of(change.time_ms);
+      if (change.leader == member.name && change.term != handed_term &&
+          span.overlaps({time, time + 1}))
+        return time;
+    }
+  }
+  return std::nullopt;
+}
+
+// Returns whether a server with this name had answered before an election in the span.
+bool answered_before_election(const ClusterPast& past, const std::string& name, Span span) {
+  const auto answers = [&](const record::Link& link) {
+    return link.peer == name && !is_silent(link);
+  };
+  for (const auto& [other, member] : past.members) {
+    const std::optional<Ms> won = election_won(member, span);
+    if (!won) continue;
+    for (const Moment& moment : member.during({-kNever, *won - kBlur})) {
+      if (std::ranges::any_of(moment.sample->links, answers)) return true;
+    }
+  }
+  return false;
 }
 
 std::pair<Cause, std::string> ending_of(const record::Run& run) {
@@ -134,8 +165,11 @@ void find_downtime(const ClusterPast& past, FoundFaults& found) {
     for (const Span span : Spans({member.membership}).without(Spans(spans)))
       maybe_up.push_back(span);
     if (!member.processes.empty()) {
+      // Before its record begins, a server is about to join, or is upgraded from a version without
+      // a record. But it may also take the name of a leader that has failed.
       const Ms start = member.processes.front().span.from;
-      spans.push_back({start - kNextStop, start});
+      const Span before{start - kNextStop, start};
+      if (!answered_before_election(past, name, before)) spans.push_back(before);
     }
     spans.push_back({member.membership.until, kNever});
     found.absent[name] = Spans(std::move(spans))

@@ -195,6 +195,20 @@ TEST(IncidentRules, MissingEvidenceIsNamed) {
   });
   check({"a record ends", "unreachable n3", "up to the end of the records"},
         [](Stage& s) { s.end(3, {100}, kUnknown); });
+  check({"a new member takes the name of a dead leader", "unreachable n1", "no record of n1"},
+        [](Stage& s) {
+          s.cut(1, kAll, {100, 110});
+          s.elect(2, 100);
+          s.unlist(1, {110, 120});
+          s.drop(1, {0, 120});
+          s.run(1).started_ms = Stage::at(120);
+        });
+  check({"a leader is upgraded from a version without a record", "hand_over"}, [](Stage& s) {
+    s.elect(2, 99, true);
+    s.cut(1, kAll, {100, 105});
+    s.drop(1, {0, 105});
+    s.run(1).started_ms = Stage::at(105);
+  });
   check({"a gap", "", "the record of n2 skips 30 s"}, [](Stage& s) { s.drop(2, {100, 130}); });
   check({"no records", ""}, [](Stage& s) { s.records.clear(); });
 }
