@@ -85,6 +85,18 @@ std::vector<std::string> flags_of(const CLI::App& verb) {
   return flags;
 }
 
+// Returns a flag that takes one value, and was given several.
+std::optional<std::string> repeated_flag(const CLI::App& verb) {
+  for (const CLI::App* app = &verb; app != nullptr; app = app->get_parent()) {
+    for (const CLI::Option* option : app->get_options()) {
+      if (option->nonpositional() && option->get_items_expected_max() == 1 && option->count() > 1 &&
+          option->get_multi_option_policy() == CLI::MultiOptionPolicy::Throw)
+        return option->get_name();
+    }
+  }
+  return std::nullopt;
+}
+
 // Returns "member promote" for "promote", from the first group that has such a verb.
 std::optional<std::string> verb_of_a_group(const std::vector<const CLI::App*>& groups,
                                            const std::string& word) {
@@ -98,23 +110,31 @@ std::optional<std::string> verb_of_a_group(const std::vector<const CLI::App*>& g
 // Returns the verb that corresponds to a word from other programs. Similarity alone would suggest
 // "get" for "set".
 std::optional<std::string> synonym(const std::vector<std::string>& verbs, std::string_view word) {
-  static constexpr auto kSynonyms =
-      std::to_array<std::pair<std::string_view, std::string_view>>({{"set", "put"},
-                                                                    {"write", "put"},
-                                                                    {"read", "get"},
-                                                                    {"list", "ls"},
-                                                                    {"keys", "ls"},
-                                                                    {"ls", "list"},
-                                                                    {"delete", "del"},
-                                                                    {"rm", "del"},
-                                                                    {"delete", "remove"},
-                                                                    {"rm", "remove"},
-                                                                    {"backup", "snapshot"},
-                                                                    {"nodes", "status"},
-                                                                    {"leader", "status"},
-                                                                    {"logs", "events"}});
+  static constexpr auto kSynonyms = std::to_array<std::pair<std::string_view, std::string_view>>(
+      {{"set", "put"},
+       {"write", "put"},
+       {"read", "get"},
+       {"list", "ls"},
+       {"keys", "ls"},
+       {"ls", "list"},
+       {"delete", "del"},
+       {"rm", "del"},
+       {"delete", "remove"},
+       {"rm", "remove"},
+       {"backup", "snapshot"},
+       {"nodes", "status"},
+       {"leader", "status"},
+       {"logs", "events"},
+       {"undo", "revert"},
+       {"rollback", "revert"},
+       {"endpoint", "cluster health"},
+       {"alarm", "cluster health"},
+       {"move-leader", "cluster transfer"},
+       {"status", "inspect"}});
   for (const auto& [other, verb] : kSynonyms) {
-    if (other == word && std::ranges::find(verbs, verb) != verbs.end()) return std::string(verb);
+    const std::string_view first_word = verb.substr(0, verb.find(' '));
+    if (other == word && std::ranges::find(verbs, first_word) != verbs.end())
+      return std::string(verb);
   }
   return std::nullopt;
 }
@@ -250,12 +270,14 @@ void CommandLine::declare_global_flags() {
 // Returns an error for the first word that no verb or flag accepts, with a suggestion if there is
 // one.
 std::optional<std::string> CommandLine::unknown_word() const {
-  const auto words = app_->remaining(/*recurse=*/true);
+  auto words = app_->remaining(/*recurse=*/true);
+  const bool is_data = !words.empty() && words.front() == "--";
+  if (is_data) words.erase(words.begin());
   if (words.empty()) return std::nullopt;
   const std::string& word = words.front();
   const CLI::App& verb = innermost_verb(*app_);
   const bool needs_verb = !all_verbs(verb).empty();
-  if (word.starts_with('-')) {
+  if (word.starts_with('-') && !is_data) {
     const std::string flag = word.substr(0, word.find('='));
     const auto meant = similar_word(flag, flags_of(verb));
     const bool may_be_data = !meant && !needs_verb;
@@ -280,6 +302,8 @@ std::string CommandLine::complaint(const CLI::ParseError& error) const {
   if (error.get_name() == "ConversionError" && was_given(innermost_verb(*app_), "--password")) {
     return kPasswordTakesNoValue;
   }
+  if (const auto flag = repeated_flag(innermost_verb(*app_)))
+    return *flag + " may be given only once";
   if (verbs.empty()) return error.what();
   if (&innermost_verb(*app_) == app_.get()) return "the verb is missing";
   std::string names;

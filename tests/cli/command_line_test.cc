@@ -176,6 +176,9 @@ TEST(CommandLine, SuggestsVerbsForNamesFromOtherPrograms) {
   EXPECT_EQ(meant({"rm", "a"}), " did you mean 'del'?");
   EXPECT_EQ(meant({"member", "ls"}), " did you mean 'member list'?");
   EXPECT_EQ(meant({"member", "delete", "n1"}), " did you mean 'member remove'?");
+  EXPECT_EQ(meant({"undo", "app/"}), " did you mean 'revert'?");
+  EXPECT_EQ(meant({"move-leader", "n2"}), " did you mean 'cluster transfer'?");
+  EXPECT_EQ(meant({"snapshot", "status", "file"}), " did you mean 'snapshot inspect'?");
 }
 
 TEST(CommandLine, ExplainsUnexpectedWords) {
@@ -183,6 +186,16 @@ TEST(CommandLine, ExplainsUnexpectedWords) {
             "anchorctl: unexpected word 'world'; text with spaces needs quotes");
   EXPECT_EQ(complaint({"get", "-x"}),
             "anchorctl: unknown flag '-x'; put -- before a key or a value that begins with '-'");
+}
+
+TEST(CommandLine, DoubleDashHidesNoMistake) {
+  EXPECT_EQ(complaint({"run", "--env", "a/", "--env", "b/", "--", "true"}),
+            "anchorctl: --env may be given only once");
+  EXPECT_EQ(complaint({"get", "a", "--timeout", "1s", "--timeout", "2s"}),
+            "anchorctl: --timeout may be given only once");
+  EXPECT_EQ(complaint({"put", "--", "a", "1", "-2"}),
+            "anchorctl: unexpected word '-2'; text with spaces needs quotes");
+  EXPECT_EQ(complaint({"revert", "--", "-a"}), "anchorctl: --to is required");
 }
 
 TEST(CommandLine, NamesUnknownFlagAndSuggestsSimilarOne) {
