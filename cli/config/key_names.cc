@@ -36,10 +36,13 @@ bool is_name_character(char c) {
   return c == '_' || (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z');
 }
 
-// A file with a single setting usually ends with a line end, which is not part of the setting.
-std::string_view without_line_end(std::string_view value) {
-  if (value.empty() || value.find('\n') != value.size() - 1) return value;
-  return value.substr(0, value.size() - (value.ends_with("\r\n") ? 2 : 1));
+// Editors save a single setting with line ends after it, and some with a byte-order mark before it.
+// Returns a value of one line without these, and any other value as it is.
+std::string_view setting_in(std::string_view value) {
+  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+  std::string_view line = value.substr(0, value.find_last_not_of("\r\n") + 1);
+  if (line.starts_with(kByteOrderMark)) line.remove_prefix(kByteOrderMark.size());
+  return line.contains('\n') ? value : line;
 }
 
 std::string_view variable_problem(const std::string& name, std::string_view value) {
@@ -74,7 +77,7 @@ std::expected<Settings, Failure> named_settings(const ViewState& state,
     }
     const std::string_view problem = variable_problem(name, item->value);
     if (!problem.empty()) return std::unexpected(Failure{.cause = subject + std::string(problem)});
-    settings.emplace(name, without_line_end(item->value));
+    settings.emplace(name, setting_in(item->value));
   }
   return settings;
 }
@@ -143,7 +146,7 @@ std::expected<Settings, Failure> settings_of(const ViewState& state, const Varia
     std::string problem(variable_problem(name, item->value));
     if (settings->contains(name)) problem = "would also be the variable " + name;
     if (!part || part->empty()) problem = "is not a name of letters, digits and _ - . /";
-    if (problem.empty()) settings->emplace(name, without_line_end(item->value));
+    if (problem.empty()) settings->emplace(name, setting_in(item->value));
     if (!problem.empty()) unused.push_back({item->key, std::move(problem)});
   }
   if (settings->empty() && !rules.allows_empty) {

@@ -19,6 +19,8 @@ class Run(ConfigCase):
             "db/host": "db1\n",
             "log-level.name": "info",
             "pem": "a\nb\n",
+            "saved": "\ufeffon Windows\r\n\r\n",
+            "empty": "\n",
             "LD_PRELOAD": "/nonexistent",
             "db_host": "newer",
             "größe": "1",
@@ -34,6 +36,8 @@ class Run(ConfigCase):
                 "APP_DB_HOST": "db1",
                 "APP_LOG_LEVEL_NAME": "info",
                 "APP_PEM": "a\nb\n",
+                "APP_SAVED": "on Windows",
+                "APP_EMPTY": "",
                 "APP_LD_PRELOAD": "/nonexistent",
             },
         )
