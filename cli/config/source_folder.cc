@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 
 #include "cli/config/key_names.h"
 #include "cli/formats/key_files.h"
@@ -63,6 +64,10 @@ bool looks_like_backup(std::string_view path) {
 
 std::expected<std::map<std::string, std::string>, Failure> read_source_folder(
     const std::string& folder, const std::string& prefix, const Exclusions& exclusions) {
+  if (std::error_code ignored; !std::filesystem::is_directory(folder, ignored)) {
+    return std::unexpected(Failure{ExitCode::kLocalFile, "found no folder " + in_quotes(folder),
+                                   "name the folder first, and then the prefix"});
+  }
   std::map<std::string, std::string> files;
   std::size_t bytes = 0;
   const auto take = [&](std::string_view path, std::string_view value) -> Result<void> {

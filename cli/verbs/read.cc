@@ -58,7 +58,12 @@ class GetVerb final : public Verb {
  private:
   ExitCode print_one(const Context& context) const {
     const auto reply = get_key(context.client, keys_[0], read_);
-    if (!reply) return report(reply.error(), context);
+    if (!reply) {
+      Failure failed = reply.error();
+      if (failed.code == ExitCode::kNotFound && keys_[0].ends_with('/'))
+        failed.hint = "for all keys that begin with it, add --prefix";
+      return report(failed, context);
+    }
     // Check the headers even if they are not shown: the body may not be a value but a page of
     // another server.
     const auto json = key_value(keys_[0], *reply);

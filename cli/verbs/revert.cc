@@ -120,6 +120,12 @@ std::expected<undo::RevertPlan, Failure> RevertVerb::show_plan(const Context& co
   if (!past) return std::unexpected(past.error());
   const auto present = undo::keys_in_cluster(context.client, selection(), std::nullopt);
   if (!present) return std::unexpected(present.error());
+  bool any_past_key = false;
+  const undo::KeysAt past_versions{past->keys.revision, [&] {
+                                     auto version = past->keys.next();
+                                     any_past_key |= version && *version;
+                                     return version;
+                                   }};
   undo::RevertPlan plan(context.client, deletes_, past->of_unrelated_cluster);
   undo::JsonListPrinter list(
       context, {{"from_revision", present->revision}, {"to_revision", past->keys.revision}},
@@ -141,11 +147,16 @@ std::expected<undo::RevertPlan, Failure> RevertVerb::show_plan(const Context& co
     }
     return {};
   };
-  if (auto compared = undo::for_each_difference(*present, past->keys, take); !compared)
+  if (auto compared = undo::for_each_difference(*present, past_versions, take); !compared)
     return std::unexpected(compared.error());
   list.finish();
   // Nothing is written that the user could not see.
   if (!context.console.out.flush()) return std::unexpected(output_failed());
+  if (!any_past_key) {
+    print_note("none of these keys existed at revision " + std::to_string(past->keys.revision) +
+                   "; 'anchorctl history' shows when they were written",
+               context);
+  }
   for (const auto& [skip, keys] : skipped) {
     print_note(std::string("skipped ") + skip_text(skip).keys + ": " + grouped(keys.first) +
                    (keys.first > 1 ? ", such as " : ", ") + in_quotes(keys.second),

@@ -87,7 +87,13 @@ class SettingsVerb final : public Verb {
       request.harmless_twice = true;  // the request states the new values, not differences
     }
     const auto answer = ask_json(context.client, request);
-    if (!answer) return report(answer.error(), context);
+    if (!answer) {
+      Failure failed = answer.error();
+      // A server of an older version takes a level that it lacks for a wrong value.
+      if (failed.code == ExitCode::kUsage && parse()->contains("feature_level"))
+        failed.hint = "all members must support the level; 'anchorctl status' shows their versions";
+      return report(failed, context);
+    }
     if (context.options.format == OutputFormat::kJson) {
       print_json(*answer, context);
       return ExitCode::kOk;

@@ -126,7 +126,7 @@ ExitCode WatchVerb::run(const Context& context) const {
   options.quiet = true;
   Client client(client_options(options, context.console));
   const auto read_revision = [&] {
-    // A user may have the right to read the key, but not all keys that begin with it.
+    // A user may have the permission to read the key, but not all keys that begin with it.
     return options.security.has_credentials()
                ? ask_json(client, {.target = revision_target().text()})
                : count_keys(client, key_, {});
@@ -138,6 +138,8 @@ ExitCode WatchVerb::run(const Context& context) const {
                          .previous = previous_,
                          .from = number_in(*now, "revision") + 1,
                          .note = [&](const std::string& text) { print_note(text, context); }};
+  if (!prefix_ && key_.ends_with('/'))
+    print_note("this watches one key; for all keys that begin with it, add --prefix", context);
   WatchOutput output(command_, count_, context);
   const auto ended = follow_changes(
       client, query, [&](const std::string& type, const Json& change) -> WatchGoesOn {

@@ -175,7 +175,7 @@ class Examination {
     const Quorum& quorum = found_.quorum;
     if (with_data.empty()) {
       add(Tone::kBad, text + ", and " + (one ? "waits" : "wait") + " to create or join a cluster",
-          "start the other servers with the directories that they have; do not delete any data");
+          "start the other servers, with their directories if they have any; delete no data");
     } else if (lost_voters == 0) {
       add(Tone::kAccent, text + ", and " + (one ? "waits" : "wait") + " to join");
     } else if (quorum.voters - lost_voters < quorum.majority()) {

@@ -93,7 +93,8 @@ class Sync(ConfigCase):
             self.assertIn("'odd'", self.sync("--yes", code=10).error)
             self.sync("--check", "--exclude", "odd", code=4)
             odd.unlink()
-        self.ctl("sync", self.path("missing"), "app", "--yes", code=10)
+        for wrong in (self.path("missing"), self.source / "a"):
+            self.assertIn("found no folder", self.ctl("sync", wrong, "app", "--yes", code=10).error)
         self.ctl("sync", self.source, "", "--yes", code=2)
         self.assertEqual(self.revision(), 1)
 
@@ -175,6 +176,15 @@ class Lines(ConfigCase):
         near, far = (self.terminal("diff", key, "--rev", last - 2) for key in ("near", "far"))
         self.assertRegex(near.finish()[1], r"\+ near  \.\.\.x+newy+newz+\.\.\. .* is unchanged\)")
         self.assertRegex(far.finish()[1], r"\+ far  newy+\.\.\. .*with more differences")
+
+    def test_a_wrong_revision_or_a_missing_prefix_flag_gets_a_hint(self):
+        self.put("other", "1")
+        early = self.revision()
+        self.put("app/a", "1")
+        hint = "none of these keys existed"
+        self.assertIn(hint, self.ctl("revert", "app/", "--to", early, "--yes").error)
+        self.assertNotIn(hint, self.ctl("revert", "app/", "--to", early + 1, "--yes").error)
+        self.assertIn("add --prefix", self.ctl("get", "app/", code=3).error)
 
     def test_history_says_when_older_versions_are_gone(self):
         for value in "12345":
