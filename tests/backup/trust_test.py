@@ -219,7 +219,7 @@ class Rights(BackupCase):
         self.restored(revision)
         self.objects("log")[-1].write_bytes(b"rot")
         restored, server = self.restore("--revision", revision)
-        self.assertIn("rights and settings from there on are not included", restored["error"])
+        self.assertIn("roles and settings from there on are not included", restored["error"])
         self.assertEqual(server.keys()[1][0]["value"], "1")
         self.objects("log")[-1].unlink()
         self.assertIn("may be missing", self.restore("--revision", revision)[0]["error"])

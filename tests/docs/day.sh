@@ -72,8 +72,9 @@ start() {
 cat <<'END'
 # An operator's day
 
-This page is an exercise: create a cluster on one machine, replace a server, and let servers fail. It shows what each
-command prints, so that you know these messages before you meet them in production.
+This page is an exercise: create a cluster on one machine, replace a server, and let servers fail.
+It shows what each command prints, so that you know these messages before you meet them in
+production.
 [Operating a cluster](operating.md) explains the steps, and how they differ on several machines.
 END
 
