@@ -300,11 +300,8 @@ void Chronicler::stepping(const Node& node, const std::vector<Input>& inputs) {
 
 void Chronicler::stepped(const Node& node, const std::vector<Input>& /*inputs*/,
                          const Output& output) {
-  for (const raft::Event& event : output.events) {
-    note(node,
-         "in term " + std::to_string(raft::term_of(event).value()) + ": " + raft::describe(event),
-         Journal::NoteKind::kEvent);
-  }
+  for (const raft::Event& event : output.events)
+    note(node, "in " + event_text(event), Journal::NoteKind::kEvent);
   if (!node.replica->serves()) end_watches(node, "ended: the server does not serve");
   follow(node);
   if (output.persist) {

@@ -251,7 +251,8 @@ Explanation explain(const Journal& journal, const std::optional<Violation>& viol
     page.summary.push_back("At " + when(journal.end) + ", the check " +
                            in_quotes(violation->invariant) +
                            " found: " + harmless(violation->detail) + ".");
-    if (promise != nullptr) {
+    // An expectation is the trace's own, and no promise of anchor.
+    if (promise != nullptr && violation->invariant != "expectation") {
       page.summary.push_back("The promise: " + std::string(promise->text) +
                              (promise->section.empty() ? " (It is anchor's own, beyond Raft.)"
                                                        : " (Raft dissertation, section " +

@@ -23,6 +23,21 @@ std::optional<Failover> failover_after(const Journal& journal, const Journal::No
   return failover;
 }
 
+// Returns the highest term that has had a leader up to the moment.
+raft::Term last_led_term(const Journal& journal, Moment until) {
+  raft::Term term;
+  for (const Journal::State& state : journal.states) {
+    if (state.at > until) break;
+    if (state.status.role == Journal::Role::kLeader) term = std::max(term, state.status.term);
+  }
+  return term;
+}
+
+bool replaces_leader(const Journal& journal, const Failover& failover) {
+  return !failover.complete ||
+         last_led_term(journal, failover.ended) > last_led_term(journal, failover.began);
+}
+
 }  // namespace
 
 std::optional<Failover> longest_failover(const Journal& journal) {
@@ -35,7 +50,8 @@ std::optional<Failover> longest_failover(const Journal& journal) {
   for (const Journal::Note& note : journal.notes) {
     if (!note.outage || note.kind != Journal::NoteKind::kCause || note.at < elected->at) continue;
     auto found = failover_after(journal, note);
-    if (found && (!longest || found->ended - found->began > longest->ended - longest->began))
+    if (found && (!longest || found->ended - found->began > longest->ended - longest->began) &&
+        replaces_leader(journal, *found))
       longest = std::move(found);
   }
   return longest;

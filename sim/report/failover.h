@@ -17,7 +17,7 @@ struct Failover {
 };
 
 // Returns the longest failover during which clients kept writing. Any other would measure the
-// clients' pauses.
+// clients' pauses. A fault after which the same leader goes on has no failover.
 std::optional<Failover> longest_failover(const Journal& journal);
 
 }  // namespace anchor::sim

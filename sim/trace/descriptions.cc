@@ -289,4 +289,12 @@ std::string input_text(const Input& input) {
   return std::holds_alternative<EntriesRead>(input) ? "entries from its disk" : "";
 }
 
+std::string event_text(const raft::Event& event) {
+  // The event of a pre-vote has the term that the server would campaign in.
+  const auto* campaign = std::get_if<raft::CampaignStarted>(&event);
+  const bool is_ahead = campaign != nullptr && campaign->pre_vote;
+  const std::uint64_t term = raft::term_of(event).value() - (is_ahead ? 1 : 0);
+  return "term " + std::to_string(term) + ": " + raft::describe(event);
+}
+
 }  // namespace anchor::sim

@@ -19,6 +19,8 @@ std::string answer_word(const Outcome* outcome);
 std::string change_text(const kv::Change& change);
 // Returns an empty text if the read has no events.
 std::string watch_text(const WatchRead& read);
+// Returns "term 2: follows leader n1", for example, with the term that the server is in.
+std::string event_text(const raft::Event& event);
 // Returns whether the method is a call with one answer, and no part of a stream.
 bool has_one_answer(const EtcdMethod& method);
 // Returns that answer as the nearest outcome of anchor's own API; nullopt for other events.

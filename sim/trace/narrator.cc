@@ -30,9 +30,7 @@ void Narrator::noted(const Node& node, std::string_view what) {
 
 void Narrator::stepped(const Node& node, const std::vector<Input>& /*inputs*/,
                        const Output& output) {
-  for (const raft::Event& event : output.events)
-    noted(node,
-          "term " + std::to_string(raft::term_of(event).value()) + ": " + raft::describe(event));
+  for (const raft::Event& event : output.events) noted(node, event_text(event));
 }
 
 void Narrator::requested(const Node& /*node*/, const ClientRequest& request) {

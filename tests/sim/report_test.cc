@@ -111,9 +111,19 @@ TEST(LongestFailover, IsTheFigureOfTry) {
   EXPECT_EQ(instant_of(failover->ended) - instant_of(failover->began), trial.failover);
 }
 
-TEST(LongestFailover, IsNeitherAPauseOfClientsNorTheFirstElection) {
-  for (const char* lines : {"elect n1\ncrash n1\nwait 3s\nput k v\n", "crash n1\nput k v at n2\n"})
+TEST(LongestFailover, IsNoPauseOfClientsNoFirstElectionAndNoFaultOfAFollower) {
+  for (const char* lines : {"elect n1\ncrash n1\nwait 3s\nput k v\n", "crash n1\nput k v at n2\n",
+                            "elect n1\nwait 1s\ncrash n3\nput k v at n1\n"})
     EXPECT_FALSE(longest_failover(chronicle(trace_of(lines)).journal)) << lines;
+}
+
+TEST(Chronicler, ShowsAPreVoteInTheTermThatTheServerIsIn) {
+  const Journal journal = chronicle(trace_of("elect n1\n")).journal;
+  for (const char* text : {"in term 1: starts a pre-vote", "in term 2: starts an election"}) {
+    EXPECT_TRUE(std::ranges::any_of(journal.notes, [&](const Journal::Note& note) {
+      return note.text.contains(text);
+    })) << text;
+  }
 }
 
 TEST(Explanation, OfLongRunFitsOnePage) {
