@@ -81,7 +81,7 @@ test('the player tells a story, and shows each comment before its step acts', as
 test('the player steps through messages, losses and answers in their order', async (context) => {
   const page = await openReport(context, STORY);
   const steps = await stepThrough(page, '#actors :is(.message, .client)');
-  const order = [/pre-vote\?/, /pre-vote \u2713/, /(^|,)vote\?/, /(^|,)vote \u2713/, /append #3/];
+  const order = [/pre-vote\?/, /pre-vote: yes/, /(^|,)vote\?/, /(^|,)vote: yes/, /append #3/];
   let seen = 0;
   for (const pattern of [...order, /accept #3/, /ok at revision 2/, /put k blue/, /unknown/]) {
     seen = steps.findIndex((text, i) => i >= seen && pattern.test(text));

@@ -110,6 +110,7 @@ export class Player {
 
   /** Goes to the next or the previous place. @param {number[]} places @param {1 | -1} direction */
   skip(places, direction) {
+    byId('player').scrollIntoView({ block: 'nearest' });
     if (direction > 0)
       this.goTo(places[countWhile(places, (each) => each <= this.place)] ?? this.playback.length);
     else this.goTo(places[countWhile(places, (each) => each < this.place) - 1] ?? 0);

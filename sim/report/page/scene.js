@@ -21,8 +21,8 @@ const stillness = matchMedia('(prefers-reduced-motion: reduce)');
 function shortLabelOf({ kind, label, sent, at, failed }) {
   const words = label
     .replace('vote-request', 'vote?')
-    .replace(' granted', ' \u2713')
-    .replace(' refused', ' \u2717')
+    .replace(' granted', ': yes')
+    .replace(' refused', ': no')
     .replace(/#(\d+) (\d+) entries/, (_, first, count) => `#${first}\u2013${+first + +count - 1}`);
   const short = /vote|heartbeat/.test(kind) ? words.replace(/ #\d+/, '') : words;
   return at - sent < SLOW || failed ? short : `${short}, ${millisBetween(sent, at)}`;

@@ -44,11 +44,27 @@ function showLesson({ number, count, title, change, command, previous, next }, t
   append(lines, 'del', change.from);
   append(lines, 'ins', change.to);
   appendParagraphs(exercise, [change.effect]);
-  appendParagraphs(exercise, ['Run it again, and open the new page:', `$ ${command}`]);
+  appendParagraphs(exercise, [
+    'Run it again, and open `changed.html` beside this page:',
+    `$ ${command}`,
+    'That page keeps the narration of this one. If it has a red headline, that marks where your ' +
+      'run parts from the story.',
+  ]);
 
   if (previous) appendLink(byId('onward'), previous.file, `Previous: ${previous.title}`, 'prev');
   appendLink(byId('onward'), 'index.html', 'All lessons');
   if (next) appendLink(byId('onward'), next.file, `Next: ${next.title}`, 'next');
+}
+
+/**
+ * A lesson's trace ends with its experiment, which a report of that trace tells in a sentence.
+ * @param {string[]} closing
+ */
+function withExperimentInWords(closing) {
+  const parts = /^change: (.*)\nto: (.*)\nthen: (.*)$/.exec(closing.slice(-3).join('\n'));
+  if (!parts) return closing;
+  const [, from, to, effect] = parts;
+  return [...closing.slice(0, -3), `The experiment changes \`${from}\` to \`${to}\`. ${effect}`];
 }
 
 /** @param {Run} run */
@@ -66,7 +82,7 @@ export function showStory({ about, story, lesson }) {
   byId('explanation').textContent = about.explanation;
   for (const line of about.summary) append(byId('summary'), 'p', line);
   appendParagraphs(byId('opening'), story.opening);
-  appendParagraphs(byId('closing'), story.closing);
+  appendParagraphs(byId('closing'), withExperimentInWords(story.closing));
   byId('conclusion').hidden = story.closing.length === 0;
   byId('ending').hidden = story.closing.length === 0 && !lesson;
   for (const id of ['course', 'try', 'onward']) byId(id).hidden = !lesson;
