@@ -35,29 +35,33 @@ std::vector<Downtime> downtimes_of(const MemberPast& member) {
   return downtimes;
 }
 
-// Returns when the member has first won an election in the span, other than by a handover.
-std::optional<Ms> election_won(const MemberPast& member, Span span) {
+// Returns when the member has won an election in the span, without a handover. It counts only if
+// the leader before was `old_leader`, or is not recorded.
+std::optional<Ms> took_over(const MemberPast& member, const std::string& old_leader, Span span) {
   for (const Process& process : member.processes) {
     std::optional<std::uint64_t> handed_term;
+    bool follows_old_leader = true;
     for (const record::LeaderChange& change : process.run->leader_changes) {
       if (change.handed_over) handed_term = change.term;
       const Ms time = process.time_of(change.time_ms);
-      if (change.leader == member.name && change.term != handed_term &&
+      if (change.leader == member.name && follows_old_leader && change.term != handed_term &&
           span.overlaps({time, time + 1}))
         return time;
+      if (!change.leader.empty()) follows_old_leader = change.leader == old_leader;
     }
   }
   return std::nullopt;
 }
 
-// Returns whether a server with this name had answered before an election in the span.
-bool answered_before_election(const ClusterPast& past, const std::string& name, Span span) {
+// Returns whether a server with this name had answered, and has failed as leader in the span.
+bool failed_as_leader(const ClusterPast& past, const std::string& name, Span span) {
   const auto answers = [&](const record::Link& link) {
     return link.peer == name && !is_silent(link);
   };
   for (const auto& [other, member] : past.members) {
-    const std::optional<Ms> won = election_won(member, span);
-    if (!won) continue;
+    const std::optional<Ms> won = took_over(member, name, span);
+    // A leader with a record is not the server in question.
+    if (!won || past.peak(Figure::kLeads, {*won - kRecovery, *won - kBlur}) != 0) continue;
     for (const Moment& moment : member.during({-kNever, *won - kBlur})) {
       if (std::ranges::any_of(moment.sample->links, answers)) return true;
     }
@@ -169,7 +173,7 @@ void find_downtime(const ClusterPast& past, FoundFaults& found) {
       // a record. But it may also take the name of a leader that has failed.
       const Ms start = member.processes.front().span.from;
       const Span before{start - kNextStop, start};
-      if (!answered_before_election(past, name, before)) spans.push_back(before);
+      if (!failed_as_leader(past, name, before)) spans.push_back(before);
     }
     spans.push_back({member.membership.until, kNever});
     found.absent[name] = Spans(std::move(spans))

@@ -68,9 +68,10 @@ std::vector<std::string> evidence_of(const ClusterPast& past, const FoundFaults&
   const Cause cause = episode.fault.cause;
   std::vector<std::string> lines = episode.fault.evidence;
   if (lines.empty()) {
-    lines.emplace_back(cause == Cause::kHandOver ? "the leader handed over on request, in order to "
-                                                   "stop, or to a server that is better placed"
-                                                 : "the records show no cause");
+    lines.emplace_back(cause == Cause::kHandOver
+                           ? "the leader was asked to hand over, was stopping, or found a server "
+                             "that is better placed"
+                           : "the records show no cause");
   }
   Names missing = past.unrecorded_in(span);
   std::erase_if(missing, [&](const std::string& name) {

@@ -209,6 +209,13 @@ TEST(IncidentRules, MissingEvidenceIsNamed) {
     s.drop(1, {0, 105});
     s.run(1).started_ms = Stage::at(105);
   });
+  check({"a follower is upgraded after an election", "standstill n1"}, [](Stage& s) {
+    s.freeze(1, {80, 84});
+    s.elect(2, 82);
+    s.cut(3, kAll, {100, 105});
+    s.drop(3, {0, 105});
+    s.run(3).started_ms = Stage::at(105);
+  });
   check({"a gap", "", "the record of n2 skips 30 s"}, [](Stage& s) { s.drop(2, {100, 130}); });
   check({"no records", ""}, [](Stage& s) { s.records.clear(); });
 }
