@@ -269,12 +269,14 @@ void CommandLine::declare_global_flags() {
 
 // Returns an error for the first word that no verb or flag accepts, with a suggestion if there is
 // one.
-std::optional<std::string> CommandLine::unknown_word() const {
+std::optional<std::string> CommandLine::unknown_word(
+    const std::vector<std::string>& arguments) const {
   auto words = app_->remaining(/*recurse=*/true);
-  const bool is_data = !words.empty() && words.front() == "--";
-  if (is_data) words.erase(words.begin());
+  std::erase(words, "--");
   if (words.empty()) return std::nullopt;
   const std::string& word = words.front();
+  const auto first = std::ranges::find(arguments, word);
+  const bool is_data = first != arguments.end() && first > std::ranges::find(arguments, "--");
   const CLI::App& verb = innermost_verb(*app_);
   const bool needs_verb = !all_verbs(verb).empty();
   if (word.starts_with('-') && !is_data) {
@@ -296,8 +298,9 @@ std::optional<std::string> CommandLine::unknown_word() const {
 }
 
 // Returns the error for a command line that CLI11 rejects.
-std::string CommandLine::complaint(const CLI::ParseError& error) const {
-  if (const auto unknown = unknown_word()) return *unknown;
+std::string CommandLine::complaint(const CLI::ParseError& error,
+                                   const std::vector<std::string>& arguments) const {
+  if (const auto unknown = unknown_word(arguments)) return *unknown;
   const auto verbs = all_verbs(innermost_verb(*app_));
   if (error.get_name() == "ConversionError" && was_given(innermost_verb(*app_), "--password")) {
     return kPasswordTakesNoValue;
@@ -351,14 +354,14 @@ std::expected<CommandLine::Invocation, NoVerb> CommandLine::parse(
   } catch (const CLI::CallForHelp& call) {
     // For an unknown verb, CLI11 would print the program's help without an error.
     const bool lacks_verb = !all_verbs(innermost_verb(*app_)).empty();
-    if (lacks_verb && unknown_word()) {
-      return std::unexpected(usage_error(command_in(*app_), complaint(call)));
+    if (lacks_verb && unknown_word(arguments)) {
+      return std::unexpected(usage_error(command_in(*app_), complaint(call, arguments)));
     }
     return std::unexpected(NoVerb{ExitCode::kOk, app_->help()});
   } catch (const CLI::CallForVersion&) {
     asks_version = true;
   } catch (const CLI::ParseError& error) {
-    return std::unexpected(usage_error(command_in(*app_), complaint(error)));
+    return std::unexpected(usage_error(command_in(*app_), complaint(error, arguments)));
   }
   const auto chosen = std::ranges::find_if(verbs_, [&](const Declared& verb) {
     return asks_version ? verb.app->get_name() == "version" : verb.app->parsed();

@@ -58,8 +58,9 @@ class CommandLine {
   void declare(std::unique_ptr<Verb> verb, const char* title);
   CLI::App& parent_of(std::string_view& name, const char* title);
   void declare_global_flags();
-  std::optional<std::string> unknown_word() const;
-  std::string complaint(const CLI::ParseError& error) const;
+  std::optional<std::string> unknown_word(const std::vector<std::string>& arguments) const;
+  std::string complaint(const CLI::ParseError& error,
+                        const std::vector<std::string>& arguments) const;
   std::expected<GlobalOptions, NoVerb> global_options(const Verb& verb);
 
   const std::unique_ptr<CLI::App> app_;

@@ -90,7 +90,8 @@ class SettingsVerb final : public Verb {
     if (!answer) {
       Failure failed = answer.error();
       // A server of an older version takes a level that it lacks for a wrong value.
-      if (failed.code == ExitCode::kUsage && parse()->contains("feature_level"))
+      if (failed.code == ExitCode::kUsage && words_.size() == 1 &&
+          parse()->contains("feature_level"))
         failed.hint = "all members must support the level; 'anchorctl status' shows their versions";
       return report(failed, context);
     }

@@ -195,6 +195,7 @@ TEST(CommandLine, DoubleDashHidesNoMistake) {
             "anchorctl: --timeout may be given only once");
   EXPECT_EQ(complaint({"put", "--", "a", "1", "-2"}),
             "anchorctl: unexpected word '-2'; text with spaces needs quotes");
+  EXPECT_TRUE(complaint({"put", "-x", "--", "a", "1"}).contains("unknown flag '-x'"));
   EXPECT_EQ(complaint({"revert", "--", "-a"}), "anchorctl: --to is required");
 }
 
