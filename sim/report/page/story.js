@@ -47,8 +47,8 @@ function showLesson({ number, count, title, change, command, previous, next }, t
   appendParagraphs(exercise, [
     'Run it again, and open `changed.html` beside this page:',
     `$ ${command}`,
-    'That page keeps the narration of this one. If it has a red headline, that marks where your ' +
-      'run parts from the story.',
+    'That page keeps the narration of this one. A red headline there means that your run differs ' +
+      'from the story, and the line below it says where.',
   ]);
 
   if (previous) appendLink(byId('onward'), previous.file, `Previous: ${previous.title}`, 'prev');
