@@ -64,7 +64,15 @@ std::string Obstacles::to_kind(const Damage& damage) const {
       setup.background.damaged_record_ppm != 0) {
     return "damage is repaired only among three or more servers whose logs stay whole";
   }
-  return any_damaged() ? "another state is still damaged" : unless_up(damage.server);
+  if (any_damaged()) return "another state is still damaged";
+  const Node& node = state_.nodes[damage.server.number];
+  if (!node.up()) return unless_up(damage.server);
+  // An earlier repair has cut this server's log.
+  const raft::LogPosition base = node.replica->raft().state().log.base();
+  const bool is_needed = std::ranges::any_of(state_.nodes, [&](const Node& other) {
+    return other.disk && !other.disk->image().holds(base);
+  });
+  return is_needed ? "another server would need its snapshot" : "";
 }
 
 bool Obstacles::any_needs_repair() const {

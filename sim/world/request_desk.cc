@@ -103,6 +103,8 @@ void RequestDesk::changed(RequestId id, const raft::Configuration& members) {
         add.id.name() + " is admitted as the member that it was before it lost its disk");
   Node& node = *std::ranges::find(state_.nodes, add.id, &Node::id);
   if (!first || node.disk) return;
+  // A new member cannot know that a copy is outdated.
+  if (state_.copy.up()) state_.end_copy();
   node.address = member->address;
   node.disk.emplace(joiner_disk(member->peer(), members));
   state_.note(node, "joins");
