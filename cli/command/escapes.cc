@@ -2,8 +2,6 @@
 
 #include <unistr.h>
 
-#include <algorithm>
-#include <cctype>
 #include <cstdint>
 #include <ostream>
 
@@ -100,16 +98,6 @@ std::string json_for_terminal(std::string_view json) {
                            result += "\\u" + hex16(c == kNotUtf8 ? 0xfffd : c).substr(12);
                          }
                        });
-}
-
-std::string shell_word(const std::string& text) {
-  const auto plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 || std::string_view("/.-_:").contains(static_cast<char>(c));
-  };
-  if (std::ranges::all_of(text, plain)) return text;
-  std::string word = "'";
-  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return word + "'";
 }
 
 void write_data(std::string_view bytes, const Console& console) {

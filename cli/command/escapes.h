@@ -26,9 +26,6 @@ std::string for_terminal(std::string_view bytes);
 // Returns JSON with the same meaning, in which such characters are escaped.
 std::string json_for_terminal(std::string_view json);
 
-// Returns the text as one word of a shell's command line.
-std::string shell_word(const std::string& text);
-
 // Write to standard output: exactly, unless that is a terminal.
 void write_data(std::string_view bytes, const Console& console);
 void write_json_text(std::string_view json, const Console& console);

@@ -11,7 +11,6 @@
 #include <ranges>
 #include <utility>
 
-#include "cli/command/escapes.h"
 #include "cli/process/descriptor.h"
 #include "core/base/text.h"
 

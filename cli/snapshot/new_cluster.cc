@@ -6,6 +6,7 @@
 #include "cli/command/escapes.h"
 #include "cli/files/new_directory.h"
 #include "cli/http/answer.h"
+#include "core/base/text.h"
 #include "core/raft/types/successor.h"
 #include "io/net/host_port.h"
 #include "io/net/server_name.h"

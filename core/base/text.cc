@@ -301,6 +301,30 @@ std::string in_quotes(std::string_view text) {
   return '\'' + std::string(shown) + (shown.size() < text.size() ? "...'" : "'");
 }
 
+std::string shell_word(std::string_view text) {
+  constexpr std::string_view kPlain =
+      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/.-_:";
+  if (!text.empty() && text.find_first_not_of(kPlain) == std::string_view::npos)
+    return std::string(text);
+  std::string word = "'";
+  for (const char c : text) word += c == '\'' ? R"('\'')" : std::string(1, c);
+  return word + "'";
+}
+
+std::string wrapped(std::string line, std::size_t indentation, std::size_t columns) {
+  std::string text;
+  while (line.size() > columns) {
+    const std::size_t earliest = std::max(line.find_first_not_of(' '), indentation);
+    std::size_t end = line.rfind(' ', columns);
+    if (end == std::string::npos || end <= earliest)
+      end = line.find(' ', std::max(earliest, columns));
+    if (end == std::string::npos) break;
+    text.append(line, 0, end).push_back('\n');
+    line.replace(0, end + 1, indentation, ' ');
+  }
+  return text + line + "\n";
+}
+
 std::string grouped(std::uint64_t number) {
   std::string digits = std::to_string(number);
   for (std::size_t i = digits.size(); i > 3; i -= 3) digits.insert(i - 3, 1, ',');

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -26,6 +27,11 @@ std::string_view unquoted(std::string_view text);
 std::string in_quotes(std::string_view text);
 // Returns the text with A to Z in lower case.
 std::string lower_case(std::string_view text);
+// Returns the text as one word of a shell's command line.
+std::string shell_word(std::string_view text);
+// Returns the line with a line end, broken at spaces to fit this many bytes. Further lines get the
+// indentation. A word is never broken.
+std::string wrapped(std::string line, std::size_t indentation, std::size_t columns);
 
 // Returns the bytes in base64 with padding (RFC 4648, section 4).
 std::string base64(ByteView bytes);

@@ -8,6 +8,7 @@
 #include <ranges>
 
 #include "core/base/assert.h"
+#include "core/base/text.h"
 #include "server/options/option_table.h"
 
 namespace anchor::server {
@@ -111,17 +112,7 @@ std::size_t help_columns() {
 }
 
 std::string paragraph(std::string_view text, std::size_t indentation, std::size_t columns) {
-  std::string lines;
-  std::string line;
-  for (const auto part : std::views::split(text, ' ')) {
-    const std::string_view word(part);
-    if (!line.empty() && line.size() + 1 + word.size() > columns) {
-      lines += line + "\n";
-      line.clear();
-    }
-    line.append(line.empty() ? indentation : 1, ' ').append(word);
-  }
-  return lines + line + "\n";
+  return wrapped(std::string(indentation, ' ').append(text), indentation, columns);
 }
 
 }  // namespace anchor::server

@@ -8,6 +8,7 @@
 #include <system_error>
 
 #include "core/base/assert.h"
+#include "core/base/text.h"
 #include "sim/program/sim_commands.h"
 #include "sim/report/chronicler.h"
 #include "sim/report/lessons.h"
@@ -17,15 +18,6 @@
 
 namespace anchor::sim {
 namespace {
-
-std::string shell_word(const std::string& text) {
-  constexpr std::string_view kPlain =
-      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-+";
-  if (text.find_first_not_of(kPlain) == std::string::npos) return text;
-  std::string word = "'";
-  for (const char c : text) word += c == '\'' ? R"('\'')" : std::string(1, c);
-  return word + "'";
-}
 
 std::string page_of(const LessonPage& page) {
   const Lesson& lesson = lessons().at(page.place);
@@ -59,7 +51,7 @@ Exit lessons_command(const Arguments& arguments) {
     const Lesson& lesson = lessons()[place];
     const std::string trace = directory / (lesson.name + ".trace");
     const std::string command = shell_word(arguments.program) + " report " + shell_word(trace) +
-                                " -o " + shell_word(directory / "changed.html");
+                                " -o " + shell_word((directory / "changed.html").string());
     auto written = write_trace(trace, lesson);
     if (written)
       written = write_output(directory / (lesson.name + ".html"), page_of({place, command}));

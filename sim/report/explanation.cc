@@ -286,24 +286,12 @@ Explanation explain(const Journal& journal, const std::optional<Violation>& viol
   return page;
 }
 
-std::string wrapped(std::string line, std::size_t indentation) {
-  constexpr std::size_t kColumns = 100;
-  std::string text;
-  for (std::size_t end = 0; line.size() > kColumns &&
-                            (end = line.rfind(' ', kColumns)) != std::string::npos &&
-                            end > indentation;) {
-    text += line.substr(0, end) + "\n";
-    line = std::string(indentation, ' ') + line.substr(end + 1);
-  }
-  return text + line + "\n";
-}
-
 std::string explanation_text(const Explanation& explanation) {
   std::string text = explanation.headline + ".\n" + (explanation.summary.empty() ? "" : "\n");
-  for (const std::string& line : explanation.summary) text += wrapped(line, 2);
+  for (const std::string& line : explanation.summary) text += wrapped(line, 2, kTextColumns);
   for (const auto& [title, lines] : explanation.sections) {
     text += "\n" + title + "\n";
-    for (const std::string& line : lines) text += wrapped("  " + line, 11);
+    for (const std::string& line : lines) text += wrapped("  " + line, 11, kTextColumns);
   }
   return text;
 }

@@ -31,7 +31,7 @@ struct Explanation {
 Explanation explain(const Journal& journal, const std::optional<Violation>& violation);
 std::string explanation_text(const Explanation& explanation);
 
-// Breaks the line at spaces, to fit 100 columns. Further lines get the indentation.
-std::string wrapped(std::string line, std::size_t indentation);
+// The width of the prose that the simulator prints.
+constexpr std::size_t kTextColumns = 100;
 
 }  // namespace anchor::sim

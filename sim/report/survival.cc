@@ -63,7 +63,7 @@ std::string survival_text(const Totals& run) {
   return wrapped(text + ". With " + counted(run.elections, "election", "elections") +
                      ", it served " + counted(run.writes, "write", "writes") + " and " +
                      counted(run.reads, "read", "reads") + ".",
-                 0);
+                 0, kTextColumns);
 }
 
 }  // namespace anchor::sim

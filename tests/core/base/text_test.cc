@@ -174,5 +174,22 @@ TEST(ParseSize, ErrorNamesBounds) {
             "'x' is not a size such as 64MiB, 512KiB or 4096, from 0 to 1025");
 }
 
+TEST(ShellWord, QuotesOnlyWhatAShellWouldChange) {
+  EXPECT_EQ(shell_word("/var/lib/a-1_b.c:80"), "/var/lib/a-1_b.c:80");
+  EXPECT_EQ(shell_word("$HOME/a b"), "'$HOME/a b'");
+  EXPECT_EQ(shell_word("it's"), R"('it'\''s')");
+  EXPECT_EQ(shell_word(""), "''");
+}
+
+TEST(Wrapped, BreaksAtTheLastSpaceThatFits) {
+  EXPECT_EQ(wrapped("one two", 2, 7), "one two\n");
+  EXPECT_EQ(wrapped("one two three four", 2, 7), "one two\n  three\n  four\n");
+}
+
+TEST(Wrapped, GivesALongWordItsOwnLine) {
+  EXPECT_EQ(wrapped("  unbreakable one two", 0, 7), "  unbreakable\none two\n");
+  EXPECT_EQ(wrapped("one unbreakable", 2, 7), "one\n  unbreakable\n");
+}
+
 }  // namespace
 }  // namespace anchor::text_test
