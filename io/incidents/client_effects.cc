@@ -12,38 +12,6 @@ namespace {
 // A new cluster or member may take this long to find its leader.
 constexpr Ms kBootstrap = 60'000;
 
-struct LedTerm {
-  std::string leader;
-  Ms began = kNever;
-  bool handed_over = false;
-  // When the new leader, and when the first witness of this term, lost the old leader.
-  std::optional<Ms> leader_lost;
-  Ms witness_lost = 0;
-};
-
-std::map<std::uint64_t, LedTerm> led_terms(const ClusterPast& past) {
-  std::map<std::uint64_t, LedTerm> terms;
-  for (const auto& [name, member] : past.members) {
-    for (const Process& process : member.processes) {
-      Ms lost = kNever;
-      for (const record::LeaderChange& change : process.run->leader_changes) {
-        const Ms time = process.time_of(change.time_ms);
-        LedTerm& term = terms[change.term];
-        term.handed_over |= change.handed_over && (change.campaigns || !change.leader.empty());
-        lost = std::min(lost, time);
-        if (change.leader.empty()) continue;
-        term.leader = change.leader;
-        if (time < term.began) term.witness_lost = lost;
-        term.began = std::min(term.began, time);
-        if (change.leader == name && !term.leader_lost) term.leader_lost = lost;
-        lost = kNever;
-      }
-    }
-  }
-  std::erase_if(terms, [](const auto& term) { return term.second.leader.empty(); });
-  return terms;
-}
-
 // Returns who led before the first term of the records; empty if that is unknown.
 std::string leader_before(const ClusterPast& past, const LedTerm& term) {
   for (const auto& [name, member] : past.members) {
@@ -56,7 +24,7 @@ std::string leader_before(const ClusterPast& past, const LedTerm& term) {
 void add_leader_changes(const ClusterPast& past, const Spans& led, const Spans& calm,
                         std::vector<Effect>& effects) {
   std::optional<std::string> last;
-  for (const auto& [number, term] : led_terms(past)) {
+  for (const auto& [number, term] : past.led_terms()) {
     const std::string old = last ? *last : leader_before(past, term);
     // A member that returns also notes a leader, although that one has led all the time.
     const bool is_new = last || (led.overlaps({-kNever, term.began - kBlur}) &&

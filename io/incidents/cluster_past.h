@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -73,6 +74,16 @@ struct MemberPast {
   bool has_unusual_sync(const Sample& sample) const;
 };
 
+// A term of Raft that has had a leader.
+struct LedTerm {
+  std::string leader{};
+  Ms began = kNever;
+  bool handed_over = false;
+  // When the new leader, and when the first witness of this term, lost the old leader.
+  std::optional<Ms> leader_lost{};
+  Ms witness_lost = 0;
+};
+
 // Refers to the records, which must outlive it.
 struct ClusterPast {
   explicit ClusterPast(std::span<const record::Record> records);
@@ -80,6 +91,7 @@ struct ClusterPast {
   Names members_in(Span span) const;
   Names unrecorded_in(Span span) const;
   std::uint64_t peak(Figure figure, Span span) const;
+  std::map<std::uint64_t, LedTerm> led_terms() const;
 
   std::map<std::string, MemberPast> members;
   Span span{kNever, 0};

@@ -1,4 +1,6 @@
 // Finds the times between the processes of a member: kills, crashes and restarts.
+#include <utility>
+
 #include "io/incidents/found_faults.h"
 #include "io/incidents/symptoms.h"
 
@@ -35,34 +37,22 @@ std::vector<Downtime> downtimes_of(const MemberPast& member) {
   return downtimes;
 }
 
-// Returns when the member has won an election in the span, without a handover. It counts only if
-// the leader before was `old_leader`, or is not recorded.
-std::optional<Ms> took_over(const MemberPast& member, const std::string& old_leader, Span span) {
-  for (const Process& process : member.processes) {
-    std::optional<std::uint64_t> handed_term;
-    bool follows_old_leader = true;
-    for (const record::LeaderChange& change : process.run->leader_changes) {
-      if (change.handed_over) handed_term = change.term;
-      const Ms time = process.time_of(change.time_ms);
-      if (change.leader == member.name && follows_old_leader && change.term != handed_term &&
-          span.overlaps({time, time + 1}))
-        return time;
-      if (!change.leader.empty()) follows_old_leader = change.leader == old_leader;
-    }
-  }
-  return std::nullopt;
-}
-
 // Returns whether a server with this name had answered, and has failed as leader in the span.
 bool failed_as_leader(const ClusterPast& past, const std::string& name, Span span) {
   const auto answers = [&](const record::Link& link) {
     return link.peer == name && !is_silent(link);
   };
-  for (const auto& [other, member] : past.members) {
-    const std::optional<Ms> won = took_over(member, name, span);
+  // The records may begin after that server's election.
+  std::string last_leader = name;
+  for (const auto& [number, term] : past.led_terms()) {
+    const bool follows_it = std::exchange(last_leader, term.leader) == name;
+    const auto winner = past.members.find(term.leader);
+    if (!follows_it || term.handed_over || winner == past.members.end() ||
+        !span.overlaps({term.began, term.began + 1}))
+      continue;
     // A leader with a record is not the server in question.
-    if (!won || past.peak(Figure::kLeads, {*won - kRecovery, *won - kBlur}) != 0) continue;
-    for (const Moment& moment : member.during({-kNever, *won - kBlur})) {
+    if (past.peak(Figure::kLeads, {term.began - kRecovery, term.began - kBlur}) != 0) continue;
+    for (const Moment& moment : winner->second.during({-kNever, term.began - kBlur})) {
       if (std::ranges::any_of(moment.sample->links, answers)) return true;
     }
   }
