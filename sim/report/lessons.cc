@@ -1,6 +1,8 @@
 #include "sim/report/lessons.h"
 
 #include <algorithm>
+#include <array>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -11,12 +13,20 @@
 namespace anchor::sim {
 namespace {
 
-// Removes the last paragraph, and returns it without its label.
-std::string take_labelled(std::vector<std::string>& paragraphs, std::string_view label) {
-  ANCHOR_ASSERT(!paragraphs.empty() && paragraphs.back().starts_with(label));
-  std::string text = paragraphs.back().substr(label.size());
-  paragraphs.pop_back();
-  return text;
+// Removes the experiment from the end of the paragraphs, if they have one. Its line stays zero.
+std::optional<Lesson::Change> take_change(Story::Paragraphs& closing) {
+  Lesson::Change change;
+  const auto parts = std::to_array<std::pair<std::string_view, std::string*>>(
+      {{"change: ", &change.from}, {"to: ", &change.to}, {"then: ", &change.effect}});
+  if (closing.size() < parts.size()) return std::nullopt;
+  const std::size_t first = closing.size() - parts.size();
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    const auto& [label, text] = parts[i];
+    if (!closing[first + i].starts_with(label)) return std::nullopt;
+    *text = closing[first + i].substr(label.size());
+  }
+  closing.resize(first);
+  return change;
 }
 
 // Returns the position at which this whole line begins.
@@ -30,18 +40,17 @@ Lesson lesson_of(const EmbeddedFile& file) {
   Result<Trace> trace = parse_trace(file.content);
   ANCHOR_ASSERT(trace && trace->story.opening.size() > 1);
   Story& story = trace->story;
+  std::optional<Lesson::Change> change = take_change(story.closing);
+  ANCHOR_ASSERT(change.has_value());
   Lesson lesson{.name = std::string(file.name.substr(0, file.name.rfind('.'))),
                 .title = story.opening.front(),
                 .text = std::string(file.content),
                 .opening = {story.opening.begin() + 1, story.opening.end()},
-                .closing = std::move(story.closing)};
-  Lesson::Change& change = lesson.change;
-  change.effect = take_labelled(lesson.closing, "then: ");
-  change.to = take_labelled(lesson.closing, "to: ");
-  change.from = take_labelled(lesson.closing, "change: ");
+                .closing = std::move(story.closing),
+                .change = *std::move(change)};
   const std::string_view before =
-      file.content.substr(0, position_of_line(lesson.text, change.from));
-  change.line = 1 + static_cast<std::size_t>(std::ranges::count(before, '\n'));
+      file.content.substr(0, position_of_line(lesson.text, lesson.change.from));
+  lesson.change.line = 1 + static_cast<std::size_t>(std::ranges::count(before, '\n'));
   return lesson;
 }
 
@@ -50,6 +59,14 @@ Lesson lesson_of(const EmbeddedFile& file) {
 std::string Lesson::changed_text() const {
   return std::string(text).replace(position_of_line(text, change.from), change.from.size(),
                                    change.to);
+}
+
+std::vector<std::string> with_change_in_words(std::vector<std::string> closing) {
+  if (const auto change = take_change(closing)) {
+    closing.push_back("The experiment changes `" + change->from + "` to `" + change->to + "`. " +
+                      change->effect);
+  }
+  return closing;
 }
 
 const std::vector<Lesson>& lessons() {

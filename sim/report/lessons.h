@@ -28,6 +28,10 @@ struct Lesson {
   Change change{};
 };
 
+// Returns the last paragraphs of a trace. If they end with a lesson's experiment, that is told in a
+// sentence.
+std::vector<std::string> with_change_in_words(std::vector<std::string> closing);
+
 // Returns the lessons in their order.
 const std::vector<Lesson>& lessons();
 

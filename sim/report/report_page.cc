@@ -191,7 +191,7 @@ class PageData {
       narration.push_back({{"step", i}, {"text", text}});
     }
     return {{"opening", journal_.story.opening},
-            {"closing", journal_.story.closing},
+            {"closing", with_change_in_words(journal_.story.closing)},
             {"narration", std::move(narration)}};
   }
 

@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <regex>
 #include <string>
+#include <vector>
 
 #include "core/base/assert.h"
 #include "tests/paths.h"
@@ -152,6 +153,14 @@ TEST(Lessons, ShorterLeasePreventsTheStaleRead) {
   EXPECT_EQ(result.violation.value_or(Violation()).detail, "");
   EXPECT_EQ(result.writes, 2U);
   EXPECT_EQ(result.reads, 0U);
+}
+
+TEST(Lessons, ReportOfTheTraceTellsTheExperimentInWords) {
+  using Texts = std::vector<std::string>;
+  EXPECT_EQ(with_change_in_words({"The end.", "change: a", "to: b", "then: It holds."}),
+            (Texts{"The end.", "The experiment changes `a` to `b`. It holds."}));
+  const Texts incomplete{"The end.", "change: a", "to: b"};
+  EXPECT_EQ(with_change_in_words(incomplete), incomplete);
 }
 
 }  // namespace

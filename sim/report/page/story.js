@@ -56,17 +56,6 @@ function showLesson({ number, count, title, change, command, previous, next }, t
   if (next) appendLink(byId('onward'), next.file, `Next: ${next.title}`, 'next');
 }
 
-/**
- * A lesson's trace ends with its experiment, which a report of that trace tells in a sentence.
- * @param {string[]} closing
- */
-function withExperimentInWords(closing) {
-  const parts = /^change: (.*)\nto: (.*)\nthen: (.*)$/.exec(closing.slice(-3).join('\n'));
-  if (!parts) return closing;
-  const [, from, to, effect] = parts;
-  return [...closing.slice(0, -3), `The experiment changes \`${from}\` to \`${to}\`. ${effect}`];
-}
-
 /** @param {Run} run */
 export function showStory({ about, story, lesson }) {
   const count = (/** @type {number} */ number) => number.toLocaleString('en');
@@ -82,7 +71,7 @@ export function showStory({ about, story, lesson }) {
   byId('explanation').textContent = about.explanation;
   for (const line of about.summary) append(byId('summary'), 'p', line);
   appendParagraphs(byId('opening'), story.opening);
-  appendParagraphs(byId('closing'), withExperimentInWords(story.closing));
+  appendParagraphs(byId('closing'), story.closing);
   byId('conclusion').hidden = story.closing.length === 0;
   byId('ending').hidden = story.closing.length === 0 && !lesson;
   for (const id of ['course', 'try', 'onward']) byId(id).hidden = !lesson;
