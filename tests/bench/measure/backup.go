@@ -28,8 +28,8 @@ var backupTable = []line{
 	{"a snapshot, when idle and during updates", "{first_snapshot s}, {snapshot.seconds s}"},
 	{"updates a second and maximum lag during a snapshot", "{snapshot.rate}, {snapshot.lag.max s}"},
 	{"size of the backup", "{size MiB}"},
-	{"`backup verify`", "{verify.seconds s}, {verify.memory MiB}"},
-	{"`backup restore`", "{restore.seconds s}, {restore.memory MiB}"},
+	{"`backup verify`: time, memory", "{verify.seconds s}, {verify.memory MiB}"},
+	{"`backup restore`: time, memory", "{restore.seconds s}, {restore.memory MiB}"},
 }
 
 const backupLimit = 15 * time.Minute
