@@ -186,13 +186,14 @@ export class Scene {
 
   /**
    * Returns the point after a share of a message's way, from the rim of one server to the other's.
+   * The way of a label of this width is shorter, so that the servers do not hide its ends.
    * @param {Message} message @param {number} share
    */
-  pointOn({ from, to }, share) {
+  pointOn({ from, to }, share, width = 0) {
     const [a, b] = [this.points[from], this.points[to]];
     const length = Math.max(1, Math.hypot(b.x - a.x, b.y - a.y));
     const [dx, dy] = [(b.x - a.x) / length, (b.y - a.y) / length];
-    const rim = Math.min(this.radius + 8, length / 3);
+    const rim = Math.min(this.radius + Math.max(8, (Math.abs(dx) * width) / 2), 0.45 * length);
     const way = rim + share * (length - 2 * rim);
     return { x: a.x + dx * way - dy * KEEP_RIGHT, y: a.y + dy * way + dx * KEEP_RIGHT };
   }
@@ -203,13 +204,14 @@ export class Scene {
     const lost = failed && motion > end - 1e-6;
     const whole = !failed ? 1 : at > sent ? 0.8 : 0.5;
     const moved = Math.min(1, (motion - begin) / (end - begin));
-    const point = this.pointOn(message, stillness.matches ? 0.5 : whole * moved);
     const idle = routine && (kind === 'heartbeat' || kind === 'accept');
     const dot = (idle && (at - sent < SLOW || crowd > 0)) || crowd > MOST_NAMED_MESSAGES;
     const pill = append(byId('actors'), 'div', dot ? '' : shortLabelOf(message), 'message');
     pill.classList.toggle('answer', ANSWERS.test(kind));
     pill.classList.toggle('lost', lost);
     pill.style.setProperty('--strong', colourOf(term));
+    const share = stillness.matches ? 0.5 : whole * moved;
+    const point = this.pointOn(message, share, dot ? 0 : pill.offsetWidth);
     moveTo(pill, point);
     if (dot) byId('actors').prepend(pill);
     const trail = document.createElementNS('http://www.w3.org/2000/svg', 'path');
