@@ -7,7 +7,6 @@
 #include "io/etcd/etcd_rights.h"
 #include "io/tls/secrets.h"
 #include "server/etcd/handlers/etcd_handlers.h"
-#include "server/requests/api_errors.h"
 
 // The methods of etcd's service Auth for users and roles.
 namespace anchor::etcd {
@@ -211,7 +210,7 @@ Status status_of_refusal(Method method, const kv::ChangeRefused& refused, bool e
     case Reason::kLevelUnknown:
       break;
   }
-  return {Code::kFailedPrecondition, server::change_refused(refused).message};
+  return {Code::kFailedPrecondition, text_of(refused)};
 }
 
 void propose(Calls& calls, const Call& call, Method method, kv::ChangeAccess change) {
