@@ -80,7 +80,7 @@ NodeSnapshots::Handlers Node::snapshot_handlers() {
 }
 
 io::DiskWatch::Handlers Node::disk_watch_handlers() {
-  return {.needed_bytes = [this] { return store().snapshot_bytes(); },
+  return {.needed_bytes = [this] { return snapshots_.needed_bytes(); },
           .writing = [this] { return snapshots_.writing(); },
           .changed =
               [this](const io::DiskRoomFound& found) {

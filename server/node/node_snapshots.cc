@@ -33,6 +33,7 @@ void NodeSnapshots::carry_out(Output& output) {
   if (output.snapshot_save) {
     if (has_room()) {
       postponed_.reset();
+      saving_bytes_ = output.snapshot_save->store.snapshot_bytes();
       handlers_.begun();
       worker_.save(std::move(*output.snapshot_save));
     } else {
@@ -57,6 +58,7 @@ io::SnapshotWorker::Handlers NodeSnapshots::worker_handlers() {
   const auto give = [this](auto input) { handlers_.input(std::move(input)); };
   return {.saved =
               [this, give](SnapshotSaved saved) {
+                saving_bytes_ = 0;
                 handlers_.saved();
                 give(saved);
               },
@@ -76,6 +78,11 @@ io::SnapshotWorker::Handlers NodeSnapshots::worker_handlers() {
           .failed = handlers_.disk_failed,
           .state_damaged = handlers_.memory_damaged,
           .write = handlers_.write};
+}
+
+// The state may shrink while its snapshot is written, such as when a full disk drops the history.
+std::uint64_t NodeSnapshots::needed_bytes() const {
+  return std::max(replica_.store().snapshot_bytes(), writing() ? saving_bytes_ : 0);
 }
 
 bool NodeSnapshots::has_room() const {

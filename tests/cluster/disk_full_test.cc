@@ -141,6 +141,29 @@ TEST(SmallVolume, AcceptsMoreOverwritesThanItsSize) {
   cluster[0].kill();
 }
 
+TEST(SmallVolume, KeepsRoomForSnapshotThatBeganBeforeDeletes) {
+  Cluster cluster(1);
+  Node& node = cluster[0];
+  io::SmallDisk disk(node.data_directory(), "1g");
+  if (!disk.mounted()) GTEST_SKIP() << "a file system cannot be mounted here";
+  node.start({"--disk-reserve", "4MiB", "--history-bytes", "0", "--snapshot-bytes", "32MiB"});
+  ASSERT_TRUE(cluster.wait_until_ready());
+  node.disk().inject(
+      {.operation = FileOperation::kWrite, .file = {"snap.new"}, .stall_us = 600'000'000});
+  const std::string value = random_value(256 << 10);
+  constexpr int kKeys = 136;
+  for (int i = 0; i < kKeys; ++i)
+    ASSERT_EQ(node.put("/kv/large" + std::to_string(i), value)->status, 200);
+  ASSERT_TRUE(eventually([&] { return node.disk().has_struck(); }));
+  for (int i = 0; i < kKeys; ++i)
+    ASSERT_EQ(node.request(io::HttpMethod::kDelete, "/kv/large" + std::to_string(i))->status, 200);
+  // Leaves plenty of room for the present state, but only half of what the snapshot needs.
+  const auto space = std::filesystem::space(node.data_directory());
+  ASSERT_TRUE(disk.resize(std::to_string(space.capacity - space.free + (16 << 20)).c_str()));
+  EXPECT_TRUE(eventually([&] { return node.put("/kv/key", "1")->status == 507; })) << node.output();
+  node.kill();
+}
+
 // The log's limits fit the volume at the start. Then most of the space is taken away, and one
 // check of the free space takes longer than filling the rest.
 void expect_space_back_from_log(int level) {
