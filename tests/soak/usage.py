@@ -24,8 +24,10 @@ def of_process(pid):
 
 
 def of_directory(directory):
+    """Leaves out a server's record of incidents, which grows for three days on purpose."""
     sizes = []
-    for folder, _, names in os.walk(directory):
+    for folder, folders, names in os.walk(directory):
+        folders[:] = [name for name in folders if name != "record"]
         for name in names:
             with contextlib.suppress(FileNotFoundError):
                 sizes.append(os.stat(f"{folder}/{name}").st_blocks * 512)
