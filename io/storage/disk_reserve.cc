@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/storage/snapshot_directory.h"
 #include "io/loop/uv_support.h"
 #include "io/storage/disk_snapshot_files.h"
 #include "io/storage/file.h"
@@ -24,14 +25,14 @@ std::uint64_t little(std::uint64_t reserve_bytes) {
 
 constexpr std::uint64_t kNever = std::numeric_limits<std::uint64_t>::max();
 
-// Returns how many of `bytes` an unfinished snapshot file still lacks; zero if there is none.
-std::uint64_t unwritten_bytes(const std::string& directory, std::uint64_t bytes) {
+// Returns how many of the snapshot's bytes are not in a file yet.
+std::uint64_t unwritten_bytes(const std::string& directory, const NextSnapshot& snapshot) {
+  if (!snapshot.saving) return snapshot.bytes;
   SnapshotFiles files = SnapshotFiles::for_reading(directory);
-  for (const std::string& name : files.list().value_or(std::vector<std::string>())) {
-    if (name.ends_with(".snap.new"))
-      return bytes - std::min(bytes, files.size_bytes(name).value_or(bytes));
-  }
-  return 0;
+  // In this order, one of the names is found even if the file is renamed meanwhile.
+  if (const auto written = files.size_bytes(storage::unfinished_snapshot_name(*snapshot.saving)))
+    return snapshot.bytes - std::min(snapshot.bytes, *written);
+  return files.size_bytes(storage::snapshot_name(*snapshot.saving)) ? 0 : snapshot.bytes;
 }
 
 // Returns zero, or an errno.
@@ -61,8 +62,7 @@ DiskReserve::DiskReserve(const std::string& directory, std::uint64_t bytes)
   if (!kept_) ::unlink(path_.c_str());
 }
 
-DiskRoomFound DiskReserve::look(std::uint64_t needed_bytes, bool writing,
-                                std::uint64_t next_bytes) {
+DiskRoomFound DiskReserve::look(const NextSnapshot& snapshot, std::uint64_t next_bytes) {
   if (bytes_ == 0) return {.measured = false};
   const Result<VolumeBytes> volume = volume_of(directory_);
   if (!volume) return {.short_of_disk = true, .problem = volume.error().message};
@@ -70,15 +70,13 @@ DiskRoomFound DiskReserve::look(std::uint64_t needed_bytes, bool writing,
   kept_ = kept_ && !FilePlace(path_).is_lost();
   const std::uint64_t left = volume->free - std::min(volume->free, next_bytes);
   if (kept_) {
-    if (left >=
-        little(bytes_) + (writing ? unwritten_bytes(directory_, needed_bytes) : needed_bytes))
-      return found;
+    if (left >= little(bytes_) + unwritten_bytes(directory_, snapshot)) return found;
     kept_ = false;
     ::unlink(path_.c_str());
     found.short_of_disk = true;
     return found;
   }
-  found.short_of_disk = left < room_for_reserve(bytes_) + needed_bytes || !keep();
+  found.short_of_disk = left < room_for_reserve(bytes_) + snapshot.bytes || !keep();
   found.problem = problem_;
   return found;
 }
@@ -112,7 +110,7 @@ DiskWatch::DiskWatch(uv_loop_t* loop, const std::string& directory, std::uint64_
   timer_.data = this;
   if (reserve_bytes == 0) return;
   follow();
-  found(reserve_.look(snapshot_.needed_bytes, snapshot_.writing));
+  found(reserve_.look(snapshot_));
   uv_timer_start(
       &timer_, [](uv_timer_t* timer) { static_cast<DiskWatch*>(timer->data)->look_in_lane(); },
       kOftenMs, kOftenMs);
@@ -129,7 +127,7 @@ void DiskWatch::write(std::uint64_t bytes, const std::function<void()>& work) {
 }
 
 void DiskWatch::follow() {
-  const NextSnapshot next{.needed_bytes = handlers_.needed_bytes(), .writing = handlers_.writing()};
+  const NextSnapshot next = handlers_.next_snapshot();
   std::unique_lock lock(shared_mutex_);
   snapshot_ = next;
   const std::optional<DiskRoomFound> room = std::exchange(unreported_, std::nullopt);
@@ -148,7 +146,7 @@ void DiskWatch::look() {
   std::unique_lock lock(shared_mutex_);
   const NextSnapshot snapshot = snapshot_;
   lock.unlock();
-  DiskRoomFound room = reserve_.look(snapshot.needed_bytes, snapshot.writing, writing_bytes_);
+  DiskRoomFound room = reserve_.look(snapshot, writing_bytes_);
   lock.lock();
   unreported_ = std::move(room);
 }

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "core/raft/types/raft_types.h"
 #include "io/loop/work_lane.h"
 
 namespace anchor::io {
@@ -20,6 +21,13 @@ struct DiskRoomFound {
   // Says why the free space is unknown or why no space can be reserved; else empty.
   std::string problem{};
   bool measured = true;  // false without a reserve, and on a file system without sizes
+};
+
+// The snapshot that must fit on the disk.
+struct NextSnapshot {
+  std::uint64_t bytes = 0;
+  // Its position, once its saving has begun. From then on, only its unwritten part counts.
+  std::optional<raft::LogPosition> saving{};
 };
 
 // Returns `bytes`, or a quarter of a small volume, so that room for data is left.
@@ -41,11 +49,9 @@ class DiskReserve {
   std::uint64_t bytes() const { return bytes_; }
 
   // Checks the free space, and deletes or creates the file as needed. The disk also counts as short
-  // if `needed_bytes` would not fit beside the file. While they are being written (`writing`), only
-  // the unwritten part counts. `next_bytes`, which are about to be written, count as used.
-  // Blocks until the disk has answered.
-  DiskRoomFound look(std::uint64_t needed_bytes = 0, bool writing = false,
-                     std::uint64_t next_bytes = 0);
+  // if the snapshot would not fit beside the file. `next_bytes`, which are about to be written,
+  // count as used. Blocks until the disk has answered.
+  DiskRoomFound look(const NextSnapshot& snapshot = {}, std::uint64_t next_bytes = 0);
 
  private:
   bool keep();
@@ -62,10 +68,7 @@ class DiskReserve {
 class DiskWatch {
  public:
   struct Handlers {
-    // Returns how many bytes the next snapshot needs.
-    std::function<std::uint64_t()> needed_bytes;
-    // Returns whether a snapshot is being written.
-    std::function<bool()> writing;
+    std::function<NextSnapshot()> next_snapshot;
     // Called when the disk becomes short of space, when it has enough again, and when the problem
     // changes. The constructor may call it too.
     std::function<void(const DiskRoomFound&)> changed;
@@ -91,11 +94,6 @@ class DiskWatch {
   void close(std::function<void()> closed);
 
  private:
-  struct NextSnapshot {
-    std::uint64_t needed_bytes = 0;
-    bool writing = false;
-  };
-
   void look_in_lane();
   void look();  // on another thread
   void found(const DiskRoomFound& found);

@@ -80,8 +80,7 @@ NodeSnapshots::Handlers Node::snapshot_handlers() {
 }
 
 io::DiskWatch::Handlers Node::disk_watch_handlers() {
-  return {.needed_bytes = [this] { return snapshots_.needed_bytes(); },
-          .writing = [this] { return snapshots_.writing(); },
+  return {.next_snapshot = [this] { return snapshots_.next(); },
           .changed =
               [this](const io::DiskRoomFound& found) {
                 take(DiskRoom{found.short_of_disk});

@@ -33,7 +33,7 @@ void NodeSnapshots::carry_out(Output& output) {
   if (output.snapshot_save) {
     if (has_room()) {
       postponed_.reset();
-      saving_bytes_ = output.snapshot_save->store.snapshot_bytes();
+      begun_ = {output.snapshot_save->store.snapshot_bytes(), output.snapshot_save->position};
       handlers_.begun();
       worker_.save(std::move(*output.snapshot_save));
     } else {
@@ -58,7 +58,6 @@ io::SnapshotWorker::Handlers NodeSnapshots::worker_handlers() {
   const auto give = [this](auto input) { handlers_.input(std::move(input)); };
   return {.saved =
               [this, give](SnapshotSaved saved) {
-                saving_bytes_ = 0;
                 handlers_.saved();
                 give(saved);
               },
@@ -81,8 +80,10 @@ io::SnapshotWorker::Handlers NodeSnapshots::worker_handlers() {
 }
 
 // The state may shrink while its snapshot is written, such as when a full disk drops the history.
-std::uint64_t NodeSnapshots::needed_bytes() const {
-  return std::max(replica_.store().snapshot_bytes(), writing() ? saving_bytes_ : 0);
+io::NextSnapshot NodeSnapshots::next() const {
+  const std::uint64_t bytes = replica_.store().snapshot_bytes();
+  if (!writing()) return {.bytes = bytes};
+  return {.bytes = std::max(bytes, begun_.bytes), .saving = begun_.saving};
 }
 
 bool NodeSnapshots::has_room() const {

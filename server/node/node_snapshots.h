@@ -59,8 +59,8 @@ class NodeSnapshots {
   void retry_postponed();
   // Returns whether a snapshot is being written, and not postponed.
   bool writing() const { return replica_.saves_snapshot() && !postponed_; }
-  // Returns the size of the next snapshot, or of the one that is being written if that is larger.
-  std::uint64_t needed_bytes() const;
+  // Returns the snapshot that is being written, or else one of the present state.
+  io::NextSnapshot next() const;
   // Returns whether the disk has room for another snapshot.
   bool has_room() const;
   // Returns whether the snapshot in progress could not be saved, although there was room.
@@ -91,7 +91,7 @@ class NodeSnapshots {
   io::SnapshotWorker worker_;
   io::Timer scrub_timer_;
   std::optional<Postponed> postponed_{};
-  std::uint64_t saving_bytes_ = 0;  // of the snapshot that is being written
+  io::NextSnapshot begun_{};  // valid while writing()
 };
 
 }  // namespace anchor::server

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/storage/snapshot_directory.h"
 #include "tests/io/small_disk.h"
 #include "tests/io/temporary_directory.h"
 
@@ -91,11 +92,39 @@ TEST_F(Reserve, IsAtMostQuarterOfVolume) {
 
 TEST_F(Reserve, DoesNotCountAsSpaceForNeededBytes) {
   DiskReserve reserve(directory_.path(), kReserve);
-  EXPECT_FALSE(reserve.look(kReserve).short_of_disk);
+  EXPECT_FALSE(reserve.look({kReserve}).short_of_disk);
   leave(kReserve);
-  EXPECT_FALSE(reserve.look(kReserve / 2).short_of_disk);
-  EXPECT_FALSE(reserve.look(kReserve, true).short_of_disk);  // the needed bytes are being written
-  EXPECT_TRUE(reserve.look(kReserve).short_of_disk);
+  EXPECT_FALSE(reserve.look({kReserve / 2}).short_of_disk);
+  EXPECT_TRUE(reserve.look({kReserve}).short_of_disk);
+}
+
+TEST_F(Reserve, LeavesRoomForUnwrittenPartOfSnapshot) {
+  const raft::LogPosition position{raft::Index(7), raft::Term(2)};
+  const NextSnapshot snapshot{kReserve, position};
+  const auto is_short_with = [&](const std::string& file, std::uint64_t bytes) {
+    std::filesystem::remove(path_of("others"));
+    std::filesystem::remove_all(path_of("snapshots"));
+    DiskReserve reserve(directory_.path(), kReserve);
+    EXPECT_FALSE(reserve.look().short_of_disk);
+    std::filesystem::create_directory(path_of("snapshots"));
+    std::ofstream(path_of("snapshots/" + file)) << std::string(bytes, 'x');
+    leave(kReserve * 3 / 4);
+    return reserve.look(snapshot).short_of_disk;
+  };
+  EXPECT_TRUE(is_short_with("6-2.snap", kReserve));  // the save has no file yet
+  EXPECT_TRUE(is_short_with(storage::unfinished_snapshot_name(position), kReserve / 4));
+  EXPECT_FALSE(is_short_with(storage::unfinished_snapshot_name(position), kReserve * 3 / 4));
+  EXPECT_FALSE(is_short_with(storage::snapshot_name(position), kReserve));
+}
+
+TEST_F(Reserve, IsNotRestoredInPlaceOfSnapshot) {
+  const NextSnapshot snapshot{kReserve, raft::LogPosition{raft::Index(7), raft::Term(2)}};
+  DiskReserve reserve(directory_.path(), kReserve);
+  leave(2 * kReserve);
+  EXPECT_TRUE(reserve.look(snapshot).short_of_disk);
+  EXPECT_FALSE(kept());
+  leave(3 * kReserve);
+  EXPECT_FALSE(reserve.look(snapshot).short_of_disk);
 }
 
 // DiskWatch checks the disk for a loop.
@@ -106,8 +135,7 @@ TEST_F(Reserve, WatchReportsChanges) {
   {
     DiskWatch watch(
         &loop, directory_.path(), kReserve,
-        {.needed_bytes = [] { return std::uint64_t{0}; },
-         .writing = [] { return false; },
+        {.next_snapshot = [] { return NextSnapshot(); },
          .changed = [&](const DiskRoomFound& found) { seen.push_back(found.short_of_disk); }});
     EXPECT_TRUE(seen.empty());
     leave(kReserve);
