@@ -24,7 +24,7 @@ std::string leader_before(const ClusterPast& past, const LedTerm& term) {
 void add_leader_changes(const ClusterPast& past, const Spans& led, const Spans& calm,
                         std::vector<Effect>& effects) {
   std::optional<std::string> last;
-  for (const auto& [number, term] : past.led_terms()) {
+  for (const auto& [number, term] : past.led_terms) {
     const std::string old = last ? *last : leader_before(past, term);
     // A member that returns also notes a leader, although that one has led all the time.
     const bool is_new = last || (led.overlaps({-kNever, term.began - kBlur}) &&

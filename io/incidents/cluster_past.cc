@@ -144,6 +144,29 @@ void settle_moments(MemberPast& member) {
   member.recorded = member.when([](const Sample&) { return true; });
 }
 
+std::map<std::uint64_t, LedTerm> find_led_terms(const std::map<std::string, MemberPast>& members) {
+  std::map<std::uint64_t, LedTerm> terms;
+  for (const auto& [name, member] : members) {
+    for (const Process& process : member.processes) {
+      Ms lost = kNever;
+      for (const record::LeaderChange& change : process.run->leader_changes) {
+        const Ms time = process.time_of(change.time_ms);
+        LedTerm& term = terms[change.term];
+        term.handed_over |= change.handed_over && (change.campaigns || !change.leader.empty());
+        lost = std::min(lost, time);
+        if (change.leader.empty()) continue;
+        term.leader = change.leader;
+        if (time < term.began) term.witness_lost = lost;
+        term.began = std::min(term.began, time);
+        if (change.leader == name && !term.leader_lost) term.leader_lost = lost;
+        lost = kNever;
+      }
+    }
+  }
+  std::erase_if(terms, [](const auto& term) { return term.second.leader.empty(); });
+  return terms;
+}
+
 }  // namespace
 
 void UsualValue::add(std::uint64_t value, Span span) {
@@ -227,6 +250,7 @@ ClusterPast::ClusterPast(std::span<const record::Record> records) {
     member.name = name;
     settle_moments(member);
   }
+  led_terms = find_led_terms(members);
 }
 
 Names ClusterPast::members_in(Span time) const {
@@ -247,29 +271,6 @@ std::uint64_t ClusterPast::peak(Figure figure, Span time) const {
   std::uint64_t most = 0;
   for (const auto& [name, member] : members) most = std::max(most, member.peak(figure, time));
   return most;
-}
-
-std::map<std::uint64_t, LedTerm> ClusterPast::led_terms() const {
-  std::map<std::uint64_t, LedTerm> terms;
-  for (const auto& [name, member] : members) {
-    for (const Process& process : member.processes) {
-      Ms lost = kNever;
-      for (const record::LeaderChange& change : process.run->leader_changes) {
-        const Ms time = process.time_of(change.time_ms);
-        LedTerm& term = terms[change.term];
-        term.handed_over |= change.handed_over && (change.campaigns || !change.leader.empty());
-        lost = std::min(lost, time);
-        if (change.leader.empty()) continue;
-        term.leader = change.leader;
-        if (time < term.began) term.witness_lost = lost;
-        term.began = std::min(term.began, time);
-        if (change.leader == name && !term.leader_lost) term.leader_lost = lost;
-        lost = kNever;
-      }
-    }
-  }
-  std::erase_if(terms, [](const auto& term) { return term.second.leader.empty(); });
-  return terms;
 }
 
 bool has_name(const Names& names, const std::string& name) {

@@ -91,9 +91,9 @@ struct ClusterPast {
   Names members_in(Span span) const;
   Names unrecorded_in(Span span) const;
   std::uint64_t peak(Figure figure, Span span) const;
-  std::map<std::uint64_t, LedTerm> led_terms() const;
 
   std::map<std::string, MemberPast> members;
+  std::map<std::uint64_t, LedTerm> led_terms;
   Span span{kNever, 0};
   std::vector<std::string> notes;
 };

@@ -44,7 +44,7 @@ bool failed_as_leader(const ClusterPast& past, const std::string& name, Span spa
   };
   // The records may begin after that server's election.
   std::string last_leader = name;
-  for (const auto& [number, term] : past.led_terms()) {
+  for (const auto& [number, term] : past.led_terms) {
     const bool follows_it = std::exchange(last_leader, term.leader) == name;
     const auto winner = past.members.find(term.leader);
     if (!follows_it || term.handed_over || winner == past.members.end() ||
