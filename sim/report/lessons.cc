@@ -8,6 +8,7 @@
 
 #include "core/base/assert.h"
 #include "sim/report/embedded_files.h"
+#include "sim/trace/story.h"
 #include "sim/trace/trace.h"
 
 namespace anchor::sim {
@@ -16,14 +17,14 @@ namespace {
 // Removes the experiment from the end of the paragraphs, if they have one. Its line stays zero.
 std::optional<Lesson::Change> take_change(Story::Paragraphs& closing) {
   Lesson::Change change;
-  const auto parts = std::to_array<std::pair<std::string_view, std::string*>>(
-      {{"change: ", &change.from}, {"to: ", &change.to}, {"then: ", &change.effect}});
+  const std::array<std::string*, kChangeLabels.size()> parts{&change.from, &change.to,
+                                                             &change.effect};
   if (closing.size() < parts.size()) return std::nullopt;
   const std::size_t first = closing.size() - parts.size();
   for (std::size_t i = 0; i < parts.size(); ++i) {
-    const auto& [label, text] = parts[i];
+    const std::string_view label = kChangeLabels[i];
     if (!closing[first + i].starts_with(label)) return std::nullopt;
-    *text = closing[first + i].substr(label.size());
+    *parts[i] = closing[first + i].substr(label.size());
   }
   closing.resize(first);
   return change;

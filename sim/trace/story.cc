@@ -1,7 +1,6 @@
 #include "sim/trace/story.h"
 
 #include <algorithm>
-#include <array>
 #include <iterator>
 #include <utility>
 
@@ -11,17 +10,17 @@
 namespace anchor::sim {
 
 void StoryReader::take_comment(std::string_view comment) {
-  constexpr auto kOwnParagraph =
-      std::to_array<std::string_view>({"$ ", "change: ", "to: ", "then: "});
   const std::string_view text =
       trimmed(comment.substr(std::min(comment.find_first_not_of('#'), comment.size())));
   const auto begins_with = [&](std::string_view mark) { return text.starts_with(mark); };
-  if (in_paragraph_ && !text.empty() && std::ranges::none_of(kOwnParagraph, begins_with)) {
+  const bool is_command = begins_with("$ ");
+  if (in_paragraph_ && !text.empty() && !is_command &&
+      std::ranges::none_of(kChangeLabels, begins_with)) {
     pending_.back() += " " + harmless(text);
     return;
   }
   if (!text.empty()) pending_.push_back(harmless(text));
-  in_paragraph_ = !text.empty() && !begins_with("$ ");
+  in_paragraph_ = !text.empty() && !is_command;
 }
 
 void StoryReader::end_head_line() {

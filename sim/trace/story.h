@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <map>
 #include <string>
@@ -7,6 +8,11 @@
 #include <vector>
 
 namespace anchor::sim {
+
+// A lesson ends with three paragraphs that begin with these labels: a line of its trace, what to
+// replace it with, and what happens then.
+inline constexpr auto kChangeLabels =
+    std::to_array<std::string_view>({"change: ", "to: ", "then: "});
 
 // The comments of a trace, as paragraphs without line breaks.
 struct Story {
@@ -22,8 +28,7 @@ struct Story {
 class StoryReader {
  public:
   // Takes the comment of each line, from its '#' on; an empty text if the line has none. A
-  // paragraph ends there, at an empty comment, and before a command ("$ ") or a lesson's label
-  // ("change: ", "to: ", "then: ").
+  // paragraph ends there, at an empty comment, and before a command ("$ ") or one of kChangeLabels.
   void take_comment(std::string_view comment);
   // These give the comments so far to the line that has just been read.
   void end_head_line();
