@@ -21,6 +21,13 @@ bool is_being_repaired(const Leader& leader, const ServerId& id) {
   return progress != nullptr && progress->being_repaired;
 }
 
+// Such a member may have the whole log, but it has no state to apply the log to.
+bool awaits_snapshot(const State& state, const Leader& leader, const ServerId& id) {
+  if (id == state.self.id) return state.needs_snapshot();
+  const Progress* progress = leader.follower(id);
+  return progress != nullptr && progress->snapshot_wanted > Index();
+}
+
 // Returns whether the member answers, and can help to commit new entries and to elect the next
 // leader. A repair needs a leader, so no election may need a member that is being repaired.
 bool can_help(const State& state, const Leader& leader, const ServerId& id) {
@@ -182,6 +189,7 @@ Duration short_lag(const State& state, const Leader& leader, const Progress& pro
 bool caught_up(const State& state, const Leader& leader, const ServerId& id) {
   const Progress* progress = leader.follower(id);
   if (progress == nullptr || !can_help(state, leader, id) || !progress->replicating()) return false;
+  if (awaits_snapshot(state, leader, id)) return false;
   if (progress->match >= state.commit_index) return true;
   const auto& in_flight = std::get<Replicate>(progress->state).in_flight;
   const Measurements::Link* link = state.measurements.link(id);
@@ -234,6 +242,13 @@ struct Change {
     if (voters.empty()) {
       return refused(AdminRefusal::kQuorumAtRisk, request.id.name() + " is the only voter");
     }
+    // Only a leader sends snapshots, so these voters would wait forever.
+    if (std::ranges::all_of(voters,
+                            [&](const auto& id) { return awaits_snapshot(state, leader, id); })) {
+      return refused(AdminRefusal::kNotReady,
+                     change + " would leave no voter with the data; wait until " +
+                         voters.front().name() + " has received a snapshot");
+    }
     const auto risk = quorum_risk(state, leader, voters, change);
     if (risk && !request.force) return refused(AdminRefusal::kQuorumAtRisk, *risk);
     return append(state, leader, joint_with(now, std::move(voters)), change);
@@ -245,6 +260,8 @@ struct Change {
     if (now.is_voter(request.id)) return unchanged(state);
     if (is_being_repaired(leader, request.id))
       return refused(AdminRefusal::kNotReady, request.id.name() + " is being repaired");
+    if (awaits_snapshot(state, leader, request.id))
+      return refused(AdminRefusal::kNotReady, request.id.name() + " is waiting for a snapshot");
     if (!caught_up(state, leader, request.id)) {
       const Progress* progress = leader.follower(request.id);
       const Index match = progress == nullptr ? Index() : progress->match;

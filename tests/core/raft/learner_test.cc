@@ -126,6 +126,17 @@ TEST(CatchingUp, DoesNotPromoteLearnerThatFellBehind) {
   EXPECT_TRUE(joint(leader));
 }
 
+TEST(CatchingUp, DoesNotPromoteLearnerThatWaitsForSnapshot) {
+  Server leader(Start{});
+  make_leader_with_newcomer(leader);
+  acknowledge_all(leader, {2});
+  leader.hear(4, leader.term(),
+              AppendAccepted{.match_index = Index(2), .round = {}, .snapshot_wanted = Index(1)});
+  EXPECT_FALSE(joint(leader));
+  acknowledge(leader, 4);
+  EXPECT_TRUE(joint(leader));
+}
+
 // Otherwise a server that never started would increase the size of a quorum (etcd #10537).
 TEST(CatchingUp, NeverPromotesLearnerThatDoesNotAnswer) {
   Server leader(Start{});
@@ -179,6 +190,16 @@ TEST(Promotion, IsRefusedIfLearnerHasNotCaughtUp) {
   const auto refused = leader.change(PromoteServer{id_of(4)});
   EXPECT_EQ(reason_of(refused), AdminRefusal::kNotReady);
   EXPECT_EQ(refused.error().message, "s4 has not caught up: it holds entries up to 1 of 2");
+}
+
+TEST(Promotion, IsRefusedWhileLearnerWaitsForSnapshot) {
+  Server leader(Start{});
+  make_leader_with_newcomer(leader, add_learner(4));
+  leader.hear(4, leader.term(),
+              AppendAccepted{.match_index = Index(2), .round = {}, .snapshot_wanted = Index(1)});
+  const auto refused = leader.change(PromoteServer{id_of(4)});
+  EXPECT_EQ(reason_of(refused), AdminRefusal::kNotReady);
+  EXPECT_EQ(refused.error().message, "s4 is waiting for a snapshot");
 }
 
 TEST(Promotion, SucceedsOnceLearnerHasCaughtUp) {

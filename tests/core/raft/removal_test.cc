@@ -80,6 +80,27 @@ TEST(Removal, OfOnlyVoterCannotBeForced) {
   EXPECT_EQ(refused.error().message, "s1 is the only voter");
 }
 
+TEST(Removal, OfLastVoterWithDataCannotBeForced) {
+  Server leader(Start{.configuration = configuration_of(2)});
+  make_established_leader(leader);
+  leader.hear(2, leader.term(),
+              AppendAccepted{.match_index = Index(1), .round = {}, .snapshot_wanted = Index(1)});
+  const auto refused = leader.change(remove(1, true));
+  EXPECT_EQ(reason_of(refused), AdminRefusal::kNotReady);
+  EXPECT_EQ(
+      refused.error().message,
+      "removing s1 would leave no voter with the data; wait until s2 has received a snapshot");
+  acknowledge(leader, 2);
+  EXPECT_TRUE(leader.change(remove(1)));
+}
+
+TEST(Removal, IsRefusedIfItLeavesOnlyLeaderWithoutData) {
+  Server leader(Start{.configuration = configuration_of(2)});
+  make_established_leader(leader);
+  leader.step([](Raft& raft) { raft.state_dropped(Index(1)); });
+  EXPECT_EQ(reason_of(leader.change(remove(2))), AdminRefusal::kNotReady);
+}
+
 TEST(Removal, OfLearnerNeedsNoJointConfiguration) {
   Server leader(Start{.configuration = members_of({1, 2, 3}, {}, {4})});
   make_established_leader(leader);
