@@ -25,14 +25,13 @@ std::uint64_t little(std::uint64_t reserve_bytes) {
 
 constexpr std::uint64_t kNever = std::numeric_limits<std::uint64_t>::max();
 
-// Returns how many of the snapshot's bytes are not in a file yet.
+// Returns how many of the snapshot's bytes are not in its unfinished file. Before that file exists
+// they all count, and so they do after its renaming, for the snapshot that comes next.
 std::uint64_t unwritten_bytes(const std::string& directory, const NextSnapshot& snapshot) {
   if (!snapshot.saving) return snapshot.bytes;
-  SnapshotFiles files = SnapshotFiles::for_reading(directory);
-  // In this order, one of the names is found even if the file is renamed meanwhile.
-  if (const auto written = files.size_bytes(storage::unfinished_snapshot_name(*snapshot.saving)))
-    return snapshot.bytes - std::min(snapshot.bytes, *written);
-  return files.size_bytes(storage::snapshot_name(*snapshot.saving)) ? 0 : snapshot.bytes;
+  const Result<std::uint64_t> written = SnapshotFiles::for_reading(directory).size_bytes(
+      storage::unfinished_snapshot_name(*snapshot.saving));
+  return snapshot.bytes - std::min(snapshot.bytes, written.value_or(0));
 }
 
 // Returns zero, or an errno.

@@ -26,7 +26,7 @@ struct DiskRoomFound {
 // The snapshot that must fit on the disk.
 struct NextSnapshot {
   std::uint64_t bytes = 0;
-  // Its position, once its saving has begun. From then on, only its unwritten part counts.
+  // Its position while it is being saved. Only its unwritten part must then fit beside the reserve.
   std::optional<raft::LogPosition> saving{};
 };
 

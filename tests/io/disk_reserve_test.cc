@@ -111,10 +111,10 @@ TEST_F(Reserve, LeavesRoomForUnwrittenPartOfSnapshot) {
     leave(kReserve * 3 / 4);
     return reserve.look(snapshot).short_of_disk;
   };
-  EXPECT_TRUE(is_short_with("6-2.snap", kReserve));  // the save has no file yet
+  // The save has no file yet, and will replace a damaged one.
+  EXPECT_TRUE(is_short_with(storage::snapshot_name(position), kReserve));
   EXPECT_TRUE(is_short_with(storage::unfinished_snapshot_name(position), kReserve / 4));
   EXPECT_FALSE(is_short_with(storage::unfinished_snapshot_name(position), kReserve * 3 / 4));
-  EXPECT_FALSE(is_short_with(storage::snapshot_name(position), kReserve));
 }
 
 TEST_F(Reserve, IsNotRestoredInPlaceOfSnapshot) {
