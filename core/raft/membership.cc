@@ -21,7 +21,7 @@ bool is_being_repaired(const Leader& leader, const ServerId& id) {
   return progress != nullptr && progress->being_repaired;
 }
 
-// Such a member may have the whole log, but it has no state to apply the log to.
+// Returns whether the member's state is dropped or wrong. It may have the whole log nevertheless.
 bool awaits_snapshot(const State& state, const Leader& leader, const ServerId& id) {
   if (id == state.self.id) return state.needs_snapshot();
   const Progress* progress = leader.follower(id);
@@ -242,15 +242,19 @@ struct Change {
     if (voters.empty()) {
       return refused(AdminRefusal::kQuorumAtRisk, request.id.name() + " is the only voter");
     }
-    // Only a leader sends snapshots, so these voters would wait forever.
-    if (std::ranges::all_of(voters,
-                            [&](const auto& id) { return awaits_snapshot(state, leader, id); })) {
-      return refused(AdminRefusal::kNotReady,
-                     change + " would leave no voter with the data; wait until " +
-                         voters.front().name() + " has received a snapshot");
-    }
     const auto risk = quorum_risk(state, leader, voters, change);
     if (risk && !request.force) return refused(AdminRefusal::kQuorumAtRisk, *risk);
+    // Only a leader sends snapshots, so one of these voters must have the data.
+    const auto has_data = [&](const ServerId& id) {
+      return !awaits_snapshot(state, leader, id) && (request.force || can_help(state, leader, id));
+    };
+    if (std::ranges::none_of(voters, has_data)) {
+      std::erase_if(voters,
+                    [&](const ServerId& id) { return !awaits_snapshot(state, leader, id); });
+      return refused(AdminRefusal::kNotReady,
+                     change + " would leave no voter that can send a snapshot to " +
+                         names_of(voters) + "; wait until it has arrived");
+    }
     return append(state, leader, joint_with(now, std::move(voters)), change);
   }
 

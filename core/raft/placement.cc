@@ -195,7 +195,8 @@ void hand_over_if_unfit(State& state, Leader& leader) {
   };
   if (state.needs_snapshot()) {
     yield_to(best_successor(state, leader), Transfer::Cause::kOther,
-             "this server's data differs from the majority's");
+             state.state_is_dropped() ? "this server is waiting for a snapshot"
+                                      : "this server's data differs from the majority's");
   } else if (leader.refused_as_outdated) {
     yield_to(best_successor(state, leader), Transfer::Cause::kOther,
              "a member refuses this server's process as outdated");

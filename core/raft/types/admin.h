@@ -51,8 +51,8 @@ struct MoveServer {
   friend bool operator==(const MoveServer&, const MoveServer&) = default;
 };
 
-// Removes a voter or a learner. Unless `force` is set, the request is refused if fewer than a
-// majority of the remaining voters are responding.
+// Removes a voter or a learner. The request is refused if all remaining voters are waiting for a
+// snapshot. Unless `force` is set, it is also refused if fewer than a majority of them respond.
 struct RemoveServer {
   ServerId id;
   bool force = false;

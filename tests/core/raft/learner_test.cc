@@ -130,8 +130,7 @@ TEST(CatchingUp, DoesNotPromoteLearnerThatWaitsForSnapshot) {
   Server leader(Start{});
   make_leader_with_newcomer(leader);
   acknowledge_all(leader, {2});
-  leader.hear(4, leader.term(),
-              AppendAccepted{.match_index = Index(2), .round = {}, .snapshot_wanted = Index(1)});
+  ask_for_snapshot(leader, 4);
   EXPECT_FALSE(joint(leader));
   acknowledge(leader, 4);
   EXPECT_TRUE(joint(leader));
@@ -195,8 +194,7 @@ TEST(Promotion, IsRefusedIfLearnerHasNotCaughtUp) {
 TEST(Promotion, IsRefusedWhileLearnerWaitsForSnapshot) {
   Server leader(Start{});
   make_leader_with_newcomer(leader, add_learner(4));
-  leader.hear(4, leader.term(),
-              AppendAccepted{.match_index = Index(2), .round = {}, .snapshot_wanted = Index(1)});
+  ask_for_snapshot(leader, 4);
   const auto refused = leader.change(PromoteServer{id_of(4)});
   EXPECT_EQ(reason_of(refused), AdminRefusal::kNotReady);
   EXPECT_EQ(refused.error().message, "s4 is waiting for a snapshot");

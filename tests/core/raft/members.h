@@ -88,6 +88,13 @@ inline void acknowledge(Server& leader, int number, Index match) {
 inline void acknowledge(Server& leader, int number) {
   acknowledge(leader, number, leader.raft().log().last().index);
 }
+// Lets the member acknowledge the whole log, and say that it needs a snapshot nevertheless.
+inline void ask_for_snapshot(Server& leader, int number) {
+  leader.hear(peer_in(leader, number), leader.term(),
+              AppendAccepted{.match_index = leader.raft().log().last().index,
+                             .round = {},
+                             .snapshot_wanted = Index(1)});
+}
 // Completes the leader's writes, and lets these members acknowledge its whole log.
 inline void acknowledge_all(Server& leader, const std::vector<int>& numbers) {
   leader.complete_writes();

@@ -83,20 +83,29 @@ TEST(Removal, OfOnlyVoterCannotBeForced) {
 TEST(Removal, OfLastVoterWithDataCannotBeForced) {
   Server leader(Start{.configuration = configuration_of(2)});
   make_established_leader(leader);
-  leader.hear(2, leader.term(),
-              AppendAccepted{.match_index = Index(1), .round = {}, .snapshot_wanted = Index(1)});
+  ask_for_snapshot(leader, 2);
   const auto refused = leader.change(remove(1, true));
   EXPECT_EQ(reason_of(refused), AdminRefusal::kNotReady);
-  EXPECT_EQ(
-      refused.error().message,
-      "removing s1 would leave no voter with the data; wait until s2 has received a snapshot");
+  EXPECT_EQ(refused.error().message,
+            "removing s1 would leave no voter that can send a snapshot to s2; wait until it has "
+            "arrived");
   acknowledge(leader, 2);
   EXPECT_TRUE(leader.change(remove(1)));
 }
 
-TEST(Removal, IsRefusedIfItLeavesOnlyLeaderWithoutData) {
+TEST(Removal, DoesNotCountOnDataOfUnresponsiveVoter) {
+  Server leader(Start{.configuration = configuration_of(4)});
+  make_established_leader(leader);
+  pass(leader, kTimeout, {2, 3});
+  for (const int number : {2, 3}) ask_for_snapshot(leader, number);
+  EXPECT_EQ(reason_of(leader.change(remove(1))), AdminRefusal::kNotReady);
+  EXPECT_TRUE(leader.change(remove(1, true)));
+}
+
+TEST(Removal, DoesNotCountOnLeaderWithoutData) {
   Server leader(Start{.configuration = configuration_of(2)});
   make_established_leader(leader);
+  ask_for_snapshot(leader, 2);  // otherwise s2 would take over
   leader.step([](Raft& raft) { raft.state_dropped(Index(1)); });
   EXPECT_EQ(reason_of(leader.change(remove(2))), AdminRefusal::kNotReady);
 }
