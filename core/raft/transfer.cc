@@ -18,6 +18,14 @@ void begin_rest(State& state, Transfer::Cause cause) {
   if (cause == Transfer::Cause::kUnfit) rest.begin(state.now);
 }
 
+// Returns how long to allow for the target to store the entries that it has, and then its vote.
+Duration wait_for_writes(const State& state, const Progress& to) {
+  const Duration sync = state.writes.sync_time().peak(state.now);
+  const Fitness* fitness = state.measurements.fitness(to.peer.id, state.now);
+  const Duration vote = DiskWrites::kSyncsOfVote * (fitness != nullptr ? fitness->sync_time : sync);
+  return std::min(2 * (to.acknowledging.peak(state.now) + vote), kLongestDiskWait);
+}
+
 }  // namespace
 
 std::expected<ServerId, AdminRefused> request_transfer(State& state, Leader& leader,
@@ -59,13 +67,9 @@ std::expected<ServerId, AdminRefused> request_transfer(State& state, Leader& lea
   return to->peer.id;
 }
 
-// The target must store the last entries, and then its vote.
 void start_transfer(State& state, Leader& leader, const Progress& to, Transfer::Cause cause,
                     const std::string& reason) {
-  const Duration sync = state.writes.sync_time().peak(state.now);
-  const Fitness* fitness = state.measurements.fitness(to.peer.id, state.now);
-  const Duration vote = DiskWrites::kSyncsOfVote * (fitness != nullptr ? fitness->sync_time : sync);
-  const Duration writes = std::min(2 * (to.acknowledging.peak(state.now) + vote), kLongestDiskWait);
+  const Duration writes = wait_for_writes(state, to);
   leader.transfer =
       Transfer{.target = to.peer.id, .deadline = state.now + to.timeout + writes, .cause = cause};
   state.output.events.push_back(TransferStarted{state.term(), to.peer.id, reason});
@@ -90,6 +94,9 @@ void advance_transfer(State& state, Leader& leader) {
   const bool waits = !state.is_member() || (state.disk_stalls() && has_time);
   if (waits && state.commit_index < state.log.last().index) return;
   transfer.asked = true;
+  // If this leader took writes again before the target asks for votes, the target would depose it,
+  // and then lose the election. So the time that catching up has taken does not count.
+  transfer.deadline = std::max(transfer.deadline, state.now + wait_for_writes(state, *target));
   leader.lease_given_up = true;
   state.send(target->peer, TimeoutNow{.chosen = transfer.cause == Transfer::Cause::kChosen});
   begin_rest(state, transfer.cause);

@@ -159,7 +159,7 @@ void AllChecks::check_transfer(const Node& node, const Output& output) {
   // A trial has no event.
   if (transfer.is_trial) began = std::min(began, raft.state().now);
   const Duration longest = std::max(raft.state().options.election_timeout, raft::kLongestTimeout) +
-                           raft::kLongestDiskWait;
+                           2 * raft::kLongestDiskWait;
   if (raft.state().now >= deadline || deadline - began > longest)
     violated(ExitCode::kLiveness, "transfer-ends",
              node.id.name() + " transfers leadership for too long");

@@ -77,6 +77,28 @@ TEST(Transfer, IsAbortedAfterElectionTimeout) {
   EXPECT_TRUE(leader.propose());
 }
 
+TEST(Transfer, LeavesSlowTargetTimeToVoteAfterCatchingUp) {
+  Server leader(Start{});
+  make_established_leader(leader);
+  const auto propose = [&] {
+    ASSERT_TRUE(leader.propose());
+    acknowledge_all(leader, {3});
+  };
+  for (int write = 0; write < 2; ++write) {
+    propose();
+    pass(leader, kTimeout, {2, 3});
+    acknowledge(leader, 2);
+  }
+  propose();
+  ASSERT_TRUE(leader.transfer(2));  // allows a timeout, and twice the time of a write
+  pass(leader, 2 * kTimeout, {2, 3});
+  acknowledge(leader, 2);
+  pass(leader, 3 * kTimeout / 2, {2, 3});
+  EXPECT_TRUE(leader.raft().transferring());
+  pass(leader, kTimeout, {2, 3});
+  EXPECT_EQ(leader.count_events<TransferFailed>(), 1U);
+}
+
 TEST(Transfer, SetsDeadlineForItsTimeout) {
   Server leader(Start{});
   make_established_leader(leader);
