@@ -97,7 +97,7 @@ class FakeCluster {
               {"revision", commit_ - 50 - node.lag},
               {"digest", "00000000" + std::to_string(10'000'000 + (commit_ - node.lag) % 1000)},
               {"fsync_p99_us", 1800},
-              {"version", "0.4.0"},
+              {"version", "0.5.0"},
               {"cluster_id", "5f3a9c2100000000"},
               {"boot", 7},
               {"writes", {{"count", node.count}, {"p50_us", 1100}, {"p99_us", 4700}}},

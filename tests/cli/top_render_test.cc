@@ -129,8 +129,8 @@ TEST(Frames, ShowCommitIfThereIsRoom) {
   Scene scene;
   scene.cluster[0].more["build_commit"] = "1a2b3c4d5e6f";
   scene.pass(2);
-  EXPECT_TRUE(scene.picture({45, 160}).contains(" 0.4.0+1a2b3c4 ")) << scene.picture({45, 160});
-  EXPECT_FALSE(scene.picture(kFull).contains("0.4.0+")) << scene.picture(kFull);
+  EXPECT_TRUE(scene.picture({45, 160}).contains(" 0.5.0+1a2b3c4 ")) << scene.picture({45, 160});
+  EXPECT_FALSE(scene.picture(kFull).contains("0.5.0+")) << scene.picture(kFull);
 }
 
 TEST(Frames, DoNotAdviseRunningTop) {
