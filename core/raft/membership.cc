@@ -253,7 +253,7 @@ struct Change {
                     [&](const ServerId& id) { return !awaits_snapshot(state, leader, id); });
       return refused(AdminRefusal::kNotReady,
                      change + " would leave no voter that can send a snapshot to " +
-                         names_of(voters) + "; wait until it has arrived");
+                         names_of(voters) + "; try again when the snapshot is installed");
     }
     return append(state, leader, joint_with(now, std::move(voters)), change);
   }

@@ -1701,8 +1701,8 @@ paths:
       summary: Removes a server
       description: >-
         Refused if the remaining voters that respond would not be a quorum, unless `force` is true.
-        The last voter cannot be removed. While all remaining voters are waiting for a snapshot, the
-        answer is 503, `not_ready`.
+        The last voter cannot be removed. Nor can the last one that is able to send a snapshot, while
+        the others are waiting for one; the answer is then 503, `not_ready`.
       requestBody: {$ref: '#/components/requestBodies/Remove'}
       responses:
         '200': {$ref: '#/components/responses/AdminDone'}

@@ -87,8 +87,8 @@ TEST(Removal, OfLastVoterWithDataCannotBeForced) {
   const auto refused = leader.change(remove(1, true));
   EXPECT_EQ(reason_of(refused), AdminRefusal::kNotReady);
   EXPECT_EQ(refused.error().message,
-            "removing s1 would leave no voter that can send a snapshot to s2; wait until it has "
-            "arrived");
+            "removing s1 would leave no voter that can send a snapshot to s2; try again when the "
+            "snapshot is installed");
   acknowledge(leader, 2);
   EXPECT_TRUE(leader.change(remove(1)));
 }
