@@ -397,7 +397,7 @@ Shutdown::Steps Server::shutdown_steps() {
 
 bool Server::hand_over(Shutdown::Done done) {
   if (!node_ || !node_->raft().is_leader()) return false;
-  // A transfer takes at most an election timeout and a vote, unless the disk or the loop is stuck.
+  // A transfer usually needs less than an election timeout and a vote. A stop waits twice as long.
   const raft::State& state = node_->raft().state();
   shutdown_.set_hand_over_time(2 * (state.timeout + raft::wait_for_votes(state)));
   node_->submit(raft::TransferLeadership{}, Caller::server(),

@@ -26,6 +26,15 @@ Duration wait_for_writes(const State& state, const Progress& to) {
   return std::min(2 * (to.acknowledging.peak(state.now) + vote), kLongestDiskWait);
 }
 
+// Catching up may have used most of the transfer's time. If the leader took writes again before the
+// target asks for votes, the target would depose it, and then lose the election.
+void leave_time_for_vote(const State& state, Leader& leader, const Progress& target) {
+  const Duration lacking = state.now + wait_for_writes(state, target) - leader.transfer->deadline;
+  if (lacking <= Duration()) return;
+  leader.transfer->deadline += lacking;
+  leader.next_transfer_attempt += lacking;
+}
+
 }  // namespace
 
 std::expected<ServerId, AdminRefused> request_transfer(State& state, Leader& leader,
@@ -93,10 +102,8 @@ void advance_transfer(State& state, Leader& leader) {
   const bool has_time = state.now + state.options.election_timeout / 2 < transfer.deadline;
   const bool waits = !state.is_member() || (state.disk_stalls() && has_time);
   if (waits && state.commit_index < state.log.last().index) return;
+  leave_time_for_vote(state, leader, *target);
   transfer.asked = true;
-  // If this leader took writes again before the target asks for votes, the target would depose it,
-  // and then lose the election. So the time that catching up has taken does not count.
-  transfer.deadline = std::max(transfer.deadline, state.now + wait_for_writes(state, *target));
   leader.lease_given_up = true;
   state.send(target->peer, TimeoutNow{.chosen = transfer.cause == Transfer::Cause::kChosen});
   begin_rest(state, transfer.cause);

@@ -158,6 +158,7 @@ void AllChecks::check_transfer(const Node& node, const Output& output) {
   const Instant deadline = transfer.deadline;
   // A trial has no event.
   if (transfer.is_trial) began = std::min(began, raft.state().now);
+  // The target's disk gets time for catching up, and then for its vote.
   const Duration longest = std::max(raft.state().options.election_timeout, raft::kLongestTimeout) +
                            2 * raft::kLongestDiskWait;
   if (raft.state().now >= deadline || deadline - began > longest)

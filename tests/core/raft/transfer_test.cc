@@ -77,26 +77,41 @@ TEST(Transfer, IsAbortedAfterElectionTimeout) {
   EXPECT_TRUE(leader.propose());
 }
 
-TEST(Transfer, LeavesSlowTargetTimeToVoteAfterCatchingUp) {
-  Server leader(Start{});
+// Returns a leader whose only follower needs two timeouts for a write, and lacks the last entry. A
+// transfer then gets five timeouts.
+Server make_leader_of_slow_follower() {
+  Server leader(Start{.configuration = configuration_of(2)});
   make_established_leader(leader);
-  const auto propose = [&] {
-    ASSERT_TRUE(leader.propose());
-    acknowledge_all(leader, {3});
-  };
   for (int write = 0; write < 2; ++write) {
-    propose();
-    pass(leader, kTimeout, {2, 3});
+    EXPECT_TRUE(leader.propose());
+    leader.complete_writes();
+    pass(leader, 2 * kTimeout, {2});
     acknowledge(leader, 2);
   }
-  propose();
-  ASSERT_TRUE(leader.transfer(2));  // allows a timeout, and twice the time of a write
-  pass(leader, 2 * kTimeout, {2, 3});
+  EXPECT_TRUE(leader.propose());
+  leader.complete_writes();
+  return leader;
+}
+
+TEST(Transfer, LeavesSlowTargetTimeToVoteAfterCatchingUp) {
+  Server leader = make_leader_of_slow_follower();
+  ASSERT_TRUE(leader.transfer(2));
+  pass(leader, 4 * kTimeout, {2});
   acknowledge(leader, 2);
-  pass(leader, 3 * kTimeout / 2, {2, 3});
+  pass(leader, 3 * kTimeout, {2});
   EXPECT_TRUE(leader.raft().transferring());
-  pass(leader, kTimeout, {2, 3});
+  pass(leader, 2 * kTimeout, {2});
   EXPECT_EQ(leader.count_events<TransferFailed>(), 1U);
+}
+
+TEST(Transfer, OfUnfitLeaderPausesAfterLongAttempt) {
+  Server leader = make_leader_of_slow_follower();
+  leader.step([](Raft& raft) { raft.state_dropped(Index(1)); });
+  pass(leader, 9 * kTimeout / 2, {2});
+  acknowledge(leader, 2);
+  pass(leader, 5 * kTimeout, {2});
+  EXPECT_EQ(leader.count_events<TransferFailed>(), 1U);
+  EXPECT_FALSE(leader.raft().transferring());
 }
 
 TEST(Transfer, SetsDeadlineForItsTimeout) {
