@@ -25,7 +25,7 @@ bool is_being_repaired(const Leader& leader, const ServerId& id) {
 bool awaits_snapshot(const State& state, const Leader& leader, const ServerId& id) {
   if (id == state.self.id) return state.needs_snapshot();
   const Progress* progress = leader.follower(id);
-  return progress != nullptr && progress->snapshot_wanted > Index();
+  return progress != nullptr && progress->awaits_snapshot();
 }
 
 // Returns whether the member answers, and can help to commit new entries and to elect the next

@@ -175,7 +175,7 @@ void note_tried(State& state, const ServerId& id) {
 }  // namespace
 
 bool is_prepared(const State& state, const Leader& leader, const Progress& progress) {
-  if (progress.snapshot_wanted > Index() || progress.being_repaired) return false;
+  if (progress.awaits_snapshot() || progress.being_repaired) return false;
   const auto* replicating = std::get_if<Replicate>(&progress.state);
   if (replicating == nullptr || !progress.heard_within(progress.timeout / 2, state.now))
     return false;

@@ -250,7 +250,7 @@ bool awaits_fresh_snapshot(State& state, Progress& progress) {
 
 void begin_snapshot(State& state, Progress& progress) {
   ANCHOR_ASSERT(!state.snapshots.empty());
-  ANCHOR_ASSERT(progress.next <= state.log.base().index || progress.snapshot_wanted > Index());
+  ANCHOR_ASSERT(progress.next <= state.log.base().index || progress.awaits_snapshot());
   const SnapshotFile& file = state.snapshots.newest();
   SendSnapshot sending{.file = file, .asked = state.now, .measured_from = state.now};
   set_window(state, sending, 4 * state.options.snapshot_chunk_bytes);

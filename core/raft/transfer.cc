@@ -62,7 +62,7 @@ std::expected<ServerId, AdminRefused> request_transfer(State& state, Leader& lea
     if (!std::ranges::binary_search(state.configuration().voters, *target)) {
       return refused(AdminRefusal::kNotReady, target->name() + " is not a voter");
     }
-    if (to->snapshot_wanted > Index()) {
+    if (to->awaits_snapshot()) {
       return refused(AdminRefusal::kNotReady, target->name() + " is waiting for a snapshot");
     }
     if (to->being_repaired)

@@ -163,6 +163,7 @@ struct Progress {
   std::optional<CatchUp> catch_up{};
 
   bool replicating() const { return std::holds_alternative<Replicate>(state); }
+  bool awaits_snapshot() const { return snapshot_wanted > Index(); }
   bool heard_within(Duration time, Instant now) const { return now - last_heard < time; }
   bool answers(Instant now) const { return heard_within(timeout, now); }
   // Returns the size of the entries or snapshot parts that were sent and not acknowledged.
