@@ -27,3 +27,7 @@ anchor_discover_tests(tests_crash crash.)
 
 anchor_command_test(crash.short TIMEOUT 400 NEEDS crash
   COMMAND crash --seed 1 --power-losses 24 --must-catch "O_DSYNC raft.wal")
+# Each image is recovered in a forked process, which starts the thread of raft.wal. ThreadSanitizer
+# would end that process, because its parent has a second thread: the one of the test's clock.
+set_tests_properties(crash.short PROPERTIES
+  ENVIRONMENT_MODIFICATION "TSAN_OPTIONS=string_append::die_after_fork=0")
