@@ -156,7 +156,8 @@ TEST_F(Securing, NoWriteFailsFromPlainToTlsToAccessControlToNewCertificates) {
   ASSERT_NO_FATAL_FAILURE(add_server());
 
   clients_->stop();
-  EXPECT_EQ(clients_->failures(), std::vector<std::string>());
+  EXPECT_EQ(clients_->failures(), std::vector<std::string>())
+      << cluster_[0].output() << cluster_[1].output() << cluster_[2].output();
   EXPECT_TRUE(cluster_.wait_until_equal());
   for (const auto& node : cluster_.nodes()) clients_->expect_all_on(*node);
   clients_->expect_all_on(added_);
