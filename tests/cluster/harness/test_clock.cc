@@ -117,7 +117,9 @@ class Driver {
 
   // Returns whether the clock has skipped.
   bool tick(bool may_skip) {
-    const std::vector<Thread> threads = threads_of(processes_);
+    std::set<pid_t> watched(state_->symbolizers.begin(), state_->symbolizers.end());
+    watched.insert(processes_.begin(), processes_.end());
+    const std::vector<Thread> threads = threads_of(watched);
     const bool skips = may_skip && std::ranges::none_of(threads, &Thread::busy);
     const std::int64_t real = real_time();
     const std::int64_t now = state_->read(real) + (skips ? kSkip.count() : 0);
@@ -132,7 +134,8 @@ class Driver {
     state_->offset = now - real;
     state_->slow_after = std::max(now, earliest + kLongestDelay.count());
     for (const Thread& thread : threads) {
-      if (skips && thread.process != ::getpid()) ::tgkill(thread.process, thread.id, SIGURG);
+      if (skips && thread.process != ::getpid() && processes_.contains(thread.process))
+        ::tgkill(thread.process, thread.id, SIGURG);
     }
     return skips;
   }

@@ -7,9 +7,11 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <csignal>
 #include <cstdlib>
 #include <ctime>
+#include <string_view>
 
 #include "tests/cluster/harness/test_clock_state.h"
 
@@ -31,6 +33,8 @@ int (*real_clock)(clockid_t, timespec*) = nullptr;
   if (mapped == MAP_FAILED) std::abort();
   ::close(file);
   state = static_cast<TestClockState*>(mapped);
+  if (std::string_view(program_invocation_short_name).starts_with("llvm-symbolizer"))
+    state->add_symbolizer(::getpid());
   // After the clock has skipped, this signal interrupts the waits of the event loops.
   std::signal(SIGURG, [](int) {});
 }

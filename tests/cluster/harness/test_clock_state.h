@@ -1,7 +1,11 @@
 #pragma once
 
+#include <sys/types.h>
+
 #include <algorithm>
+#include <array>
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 
 namespace anchor::cluster {
@@ -21,6 +25,10 @@ struct TestClockState {
     return std::max(seen, time);
   }
 
+  void add_symbolizer(pid_t process) {
+    symbolizers[symbolizer_count++ % symbolizers.size()] = process;
+  }
+
   // The clock never stops, because a thread may work until a certain time.
   static constexpr std::int64_t kSlowdown = 20;
 
@@ -32,6 +40,10 @@ struct TestClockState {
   std::atomic<std::int64_t> date = 0;
   // Seconds that are added to the machine's time of day.
   std::atomic<std::int64_t> date_shift = 0;
+  // The newest processes that ThreadSanitizer has started to name the functions of a report, even
+  // of a suppressed one. A server waits about a second for that, so their work holds the clock up.
+  std::array<std::atomic<pid_t>, 16> symbolizers{};
+  std::atomic<std::size_t> symbolizer_count = 0;
 };
 
 }  // namespace anchor::cluster
