@@ -97,6 +97,13 @@ class Driver {
     return function(processes_);
   }
 
+  // Requires: the mutex is held, as in with_processes().
+  std::vector<Thread> watched_threads() const {
+    std::set<pid_t> watched(state_->symbolizers.begin(), state_->symbolizers.end());
+    watched.insert(processes_.begin(), processes_.end());
+    return threads_of(watched);
+  }
+
   void count_fast_forwards(int change) {
     const std::scoped_lock lock(mutex_);
     fast_forwards_ += change;
@@ -117,9 +124,7 @@ class Driver {
 
   // Returns whether the clock has skipped.
   bool tick(bool may_skip) {
-    std::set<pid_t> watched(state_->symbolizers.begin(), state_->symbolizers.end());
-    watched.insert(processes_.begin(), processes_.end());
-    const std::vector<Thread> threads = threads_of(watched);
+    const std::vector<Thread> threads = watched_threads();
     const bool skips = may_skip && std::ranges::none_of(threads, &Thread::busy);
     const std::int64_t real = real_time();
     const std::int64_t now = state_->read(real) + (skips ? kSkip.count() : 0);
@@ -184,7 +189,8 @@ void wait_until_idle() {
   // One look may miss work that passes from one thread to another.
   int idle_looks = 0;
   ANCHOR_ASSERT(eventually([&] {
-    const std::vector<Thread> threads = driver().with_processes(threads_of);
+    const std::vector<Thread> threads =
+        driver().with_processes([](auto&) { return driver().watched_threads(); });
     idle_looks = std::ranges::none_of(threads, &Thread::busy) ? idle_looks + 1 : 0;
     return idle_looks == 2;
   }));
