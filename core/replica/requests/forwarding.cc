@@ -222,7 +222,7 @@ bool SequenceWindow::take(std::uint64_t sequence) {
       for (std::uint64_t fresh = highest_; fresh < sequence;) taken_.reset(++fresh % kRemembered);
     }
     highest_ = sequence;
-  } else if (highest_ - sequence >= kRemembered) {
+  } else if (is_too_old(sequence)) {
     return false;
   }
   if (taken_.test(sequence % kRemembered)) return false;
@@ -242,7 +242,8 @@ bool TakenForwards::take(const raft::Peer& origin, raft::Boot boot, std::uint64_
   Origin& newest = found->second;
   if (boot < newest.boot) return false;
   if (boot > newest.boot) newest = {boot, {}};
-  return (is_query ? newest.queries : newest.window).take(sequence);
+  if (!is_query) return newest.window.take(sequence);
+  return newest.queries.is_too_old(sequence) || newest.queries.take(sequence);
 }
 
 std::optional<ReceivedForwards::Received> ReceivedForwards::receive(
@@ -267,6 +268,7 @@ std::optional<ReceivedForwards::Received> ReceivedForwards::receive(
     return std::nullopt;
   }
   const bool is_query = std::holds_alternative<raft::Query>(request.proposal);
+  if (is_query && held_ids_.contains(origin)) return std::nullopt;
   if (!taken_.take(message.from, message.from_boot, request.sequence, is_query))
     return std::nullopt;
   if (!leads) {

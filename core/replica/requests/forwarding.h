@@ -98,6 +98,10 @@ class SequenceWindow {
 
   // Returns true only on the first call for this sequence number.
   bool take(std::uint64_t sequence);
+  // Returns whether the sequence number is older than those that are remembered.
+  bool is_too_old(std::uint64_t sequence) const {
+    return sequence <= highest_ && highest_ - sequence >= kRemembered;
+  }
 
  private:
   std::uint64_t highest_ = 0;
@@ -107,9 +111,9 @@ class SequenceWindow {
 };
 
 // The forwarded requests that a leader has accepted in its term. Each is accepted only once, even
-// if the network duplicates it. The record is kept after the term, to tell whether a request was
-// ever accepted. For each origin only the newest boot is remembered; requests from older boots
-// count as accepted.
+// if the network duplicates it. The exception is a query that is too old to tell, because repeating
+// it does no harm. The record is kept after the term, to tell whether a request was ever accepted.
+// For each origin only the newest boot is remembered; requests from older boots count as accepted.
 class TakenForwards {
  public:
   raft::Term term() const { return term_; }
@@ -124,7 +128,7 @@ class TakenForwards {
   struct Origin {
     raft::Boot boot;
     SequenceWindow window{};
-    // Any number of queries may overtake a command (core/raft/types/overtaking.h).
+    // Any number of queries may overtake a command or a query (core/raft/types/overtaking.h).
     SequenceWindow queries{};
   };
 

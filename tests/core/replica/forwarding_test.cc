@@ -94,6 +94,16 @@ TEST(TakenForwards, TakesCommandThatManyQueriesHaveOvertaken) {
   EXPECT_TRUE(forwards.take(peer_of(1), Boot(1), 7));
 }
 
+TEST(TakenForwards, TakesQueryThatManyQueriesHaveOvertaken) {
+  TakenForwards forwards;
+  forwards.begin(Term(1));
+  ASSERT_TRUE(forwards.take(peer_of(1), Boot(1), 7 + kRemembered, true));
+  EXPECT_TRUE(forwards.take(peer_of(1), Boot(1), 7, true));
+  EXPECT_TRUE(forwards.take(peer_of(1), Boot(1), 8, true));
+  EXPECT_FALSE(forwards.take(peer_of(1), Boot(1), 8, true));
+  EXPECT_FALSE(forwards.take(peer_of(1), Boot(1), 7 + kRemembered, true));
+}
+
 // The window of the older boot is gone, so its forwards may have been taken already.
 TEST(TakenForwards, RefusesForwardsOfOlderBoot) {
   TakenForwards forwards;
