@@ -272,7 +272,7 @@ std::optional<ReceivedForwards::Received> ReceivedForwards::receive(
   if (!taken_.take(message.from, message.from_boot, request.sequence, is_query))
     return std::nullopt;
   if (!leads) {
-    // The request was never accepted, and this server will not lead in that term again.
+    // The request is a query or was never accepted. This server will not lead in that term again.
     reply_to_forward(replica, origin, std::nullopt);
     return std::nullopt;
   }
