@@ -59,6 +59,9 @@ export class Daemon {
 
   /** @param {string} text */
   logs(text) {
-    return eventually(`the log has "${text}"`, () => this.log.includes(text));
+    return eventually(`the log has "${text}"`, () => {
+      assert(this.log.includes(text), `it ends with "${this.log.slice(-500)}"`);
+      return true;
+    });
   }
 }

@@ -171,7 +171,9 @@ export class Pod {
   /** Ends the pod as the failure of its node does: no connection is closed. */
   async vanish() {
     this.cluster.pods.delete(this.name);
-    await shell(`ip link delete dev ${this.network}`);
+    // The link is not deleted. dnsmasq exits if a link vanishes while it lists them at its start,
+    // and other scenarios start it at any time.
+    await shell(`ip link set dev ${this.network} down`);
     await this.server.stop();
   }
 }
