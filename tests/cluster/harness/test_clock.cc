@@ -97,11 +97,9 @@ class Driver {
     return function(processes_);
   }
 
-  // Requires: the mutex is held, as in with_processes().
-  std::vector<Thread> watched_threads() const {
-    std::set<pid_t> watched(state_->symbolizers.begin(), state_->symbolizers.end());
-    watched.insert(processes_.begin(), processes_.end());
-    return threads_of(watched);
+  bool all_asleep() {
+    const std::scoped_lock lock(mutex_);
+    return std::ranges::none_of(watched_threads(), &Thread::busy);
   }
 
   void count_fast_forwards(int change) {
@@ -111,6 +109,13 @@ class Driver {
   }
 
  private:
+  // Requires: the mutex is held.
+  std::vector<Thread> watched_threads() const {
+    std::set<pid_t> watched(state_->symbolizers.begin(), state_->symbolizers.end());
+    watched.insert(processes_.begin(), processes_.end());
+    return threads_of(watched);
+  }
+
   // Holds the mutex except in its pauses, so that no thread signals a process that was forgotten.
   void run(const std::stop_token& stop) {
     std::unique_lock lock(mutex_);
@@ -189,9 +194,7 @@ void wait_until_idle() {
   // One look may miss work that passes from one thread to another.
   int idle_looks = 0;
   ANCHOR_ASSERT(eventually([&] {
-    const std::vector<Thread> threads =
-        driver().with_processes([](auto&) { return driver().watched_threads(); });
-    idle_looks = std::ranges::none_of(threads, &Thread::busy) ? idle_looks + 1 : 0;
+    idle_looks = driver().all_asleep() ? idle_looks + 1 : 0;
     return idle_looks == 2;
   }));
 }
