@@ -254,7 +254,7 @@ inline raft::Proposal Peers::any_proposal() {
 }
 
 inline raft::MessageBody Peers::forward_request() {
-  const std::uint64_t sequence = decisions_.below(16);
+  const std::uint64_t sequence = 1 + decisions_.below(16);
   return raft::ForwardRequest{.sequence = sequence,
                               .leader_boot = raft::Boot(1 + decisions_.below(8) / 7),
                               .leader_term = replica_.term() - decisions_.below(8) / 7,

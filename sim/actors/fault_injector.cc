@@ -4,8 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "core/replica/requests/forwarding.h"
-
 namespace anchor::sim {
 
 void FaultInjector::start() {
@@ -153,7 +151,7 @@ void FaultInjector::intercept() {
   driver_.perform(intercept);
 }
 
-// The leader remembers only so many of the requests that a server has forwarded.
+// The leader must recognise the copy of a forwarded write even after thousands of other requests.
 void FaultInjector::repeat_late() {
   const Server follower{Server::kFollower};
   if (!driver_.perform(Intercept{.effect = Intercept::Effect::kRepeat,
@@ -166,7 +164,7 @@ void FaultInjector::repeat_late() {
   driver_.perform(Request{.server = follower,
                           .body = kv::LeaseQuery{kv::LeaseId(UINT32_MAX)},
                           .caller = users_.root(),
-                          .clients = SequenceWindow::kRemembered - 100 + draw(200)});
+                          .clients = 4000});
 }
 
 // --- Processes ----------------------------------------------------------------------------------

@@ -273,8 +273,8 @@ std::size_t command_bytes(const Proposal& proposal);
 
 // A proposal that a server forwards to the leader. A `sequence` is never used twice in a boot of
 // the sender. The request is valid for one boot and term of the leader. A deposed leader answers
-// kNotApplied if it is certain that it never accepted the request, or if that is a query too old to
-// tell; otherwise it ignores the message.
+// kNotApplied if it is certain that it never accepted the request; otherwise it ignores the
+// message.
 struct ForwardRequest {
   std::uint64_t sequence = 0;
   Boot leader_boot;

@@ -214,19 +214,19 @@ void reply_to_forward(ReplicaState& replica, const ForwardedFrom& origin,
   replica.raft.send(origin.peer, std::move(reply));
 }
 
-bool SequenceWindow::take(std::uint64_t sequence) {
+bool TakenSequences::take(std::uint64_t sequence) {
   if (sequence > highest_) {
-    if (sequence - highest_ >= kRemembered) {
-      taken_.reset();
-    } else {
-      for (std::uint64_t fresh = highest_; fresh < sequence;) taken_.reset(++fresh % kRemembered);
-    }
+    if (sequence - 1 > highest_) gaps_.emplace(sequence - 1, highest_ + 1);
     highest_ = sequence;
-  } else if (is_too_old(sequence)) {
-    return false;
+  } else {
+    const auto gap = gaps_.lower_bound(sequence);
+    if (gap == gaps_.end() || sequence < gap->second) return false;
+    const auto [last, first] = *gap;
+    gaps_.erase(gap);
+    if (first < sequence) gaps_.emplace(sequence - 1, first);
+    if (sequence < last) gaps_.emplace(last, sequence + 1);
   }
-  if (taken_.test(sequence % kRemembered)) return false;
-  taken_.set(sequence % kRemembered);
+  if (gaps_.size() > kMostGaps) gaps_.erase(gaps_.begin());
   return true;
 }
 
@@ -236,14 +236,12 @@ void TakenForwards::begin(raft::Term term) {
   origins_.clear();
 }
 
-bool TakenForwards::take(const raft::Peer& origin, raft::Boot boot, std::uint64_t sequence,
-                         bool is_query) {
+bool TakenForwards::take(const raft::Peer& origin, raft::Boot boot, std::uint64_t sequence) {
   const auto found = origins_.try_emplace(origin, Origin{boot, {}}).first;
   Origin& newest = found->second;
   if (boot < newest.boot) return false;
   if (boot > newest.boot) newest = {boot, {}};
-  if (!is_query) return newest.window.take(sequence);
-  return newest.queries.is_too_old(sequence) || newest.queries.take(sequence);
+  return newest.sequences.take(sequence);
 }
 
 std::optional<ReceivedForwards::Received> ReceivedForwards::receive(
@@ -267,12 +265,9 @@ std::optional<ReceivedForwards::Received> ReceivedForwards::receive(
     if (!leads || !may_be_admitted) reply_to_forward(replica, origin, std::nullopt);
     return std::nullopt;
   }
-  const bool is_query = std::holds_alternative<raft::Query>(request.proposal);
-  if (is_query && held_ids_.contains(origin)) return std::nullopt;
-  if (!taken_.take(message.from, message.from_boot, request.sequence, is_query))
-    return std::nullopt;
+  if (!taken_.take(message.from, message.from_boot, request.sequence)) return std::nullopt;
   if (!leads) {
-    // The request is a query or was never accepted. This server will not lead in that term again.
+    // The request was never accepted, and this server will not lead in that term again.
     reply_to_forward(replica, origin, std::nullopt);
     return std::nullopt;
   }

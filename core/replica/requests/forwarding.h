@@ -1,6 +1,5 @@
 #pragma once
 
-#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -89,31 +88,29 @@ struct ForwardedFrom {
 void reply_to_forward(ReplicaState& replica, const ForwardedFrom& origin,
                       const std::optional<Outcome>& outcome);
 
-// The sequence numbers of the forwarded requests that were accepted from one origin. Only the
-// newest kRemembered numbers are remembered. Older ones count as accepted, which is safe: their
-// outcome stays unknown to the client.
-class SequenceWindow {
+// The sequence numbers of the forwarded requests that were accepted from one origin. They begin
+// with 1. Any number of later requests may overtake a request (core/raft/types/overtaking.h), so
+// this class remembers the gaps: the ranges of numbers below the highest that have not arrived.
+class TakenSequences {
  public:
-  static constexpr std::uint64_t kRemembered = 4096;
+  // More than the requests that can wait in a server with the default ReplicaOptions. A lost
+  // message leaves a gap for ever, so the oldest gap beyond this limit is closed. Its numbers then
+  // count as accepted, which is safe: their outcome stays unknown to the client.
+  static constexpr std::size_t kMostGaps = 32'768;
 
   // Returns true only on the first call for this sequence number.
   bool take(std::uint64_t sequence);
-  // Returns whether the sequence number is older than those that are remembered.
-  bool is_too_old(std::uint64_t sequence) const {
-    return sequence <= highest_ && highest_ - sequence >= kRemembered;
-  }
 
  private:
   std::uint64_t highest_ = 0;
-  // Bit s % kRemembered stands for sequence number s, if s is in (highest_ - kRemembered,
-  // highest_].
-  std::bitset<kRemembered> taken_;
+  // The first number of each gap, by its last.
+  std::map<std::uint64_t, std::uint64_t> gaps_;
 };
 
 // The forwarded requests that a leader has accepted in its term. Each is accepted only once, even
-// if the network duplicates it. The exception is a query that is too old to tell, because repeating
-// it does no harm. The record is kept after the term, to tell whether a request was ever accepted.
-// For each origin only the newest boot is remembered; requests from older boots count as accepted.
+// if the network duplicates it. The record is kept after the term, to tell whether a request was
+// ever accepted. For each origin only the newest boot is remembered; requests from older boots
+// count as accepted.
 class TakenForwards {
  public:
   raft::Term term() const { return term_; }
@@ -121,15 +118,12 @@ class TakenForwards {
   void begin(raft::Term term);
   // Returns whether a request from this origin was accepted in the term.
   bool knows(const raft::Peer& origin) const { return origins_.contains(origin); }
-  bool take(const raft::Peer& origin, raft::Boot boot, std::uint64_t sequence,
-            bool is_query = false);
+  bool take(const raft::Peer& origin, raft::Boot boot, std::uint64_t sequence);
 
  private:
   struct Origin {
     raft::Boot boot;
-    SequenceWindow window{};
-    // Any number of queries may overtake a command or a query (core/raft/types/overtaking.h).
-    SequenceWindow queries{};
+    TakenSequences sequences{};
   };
 
   raft::Term term_;

@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-#include <algorithm>
 #include <cstdint>
 #include <set>
 #include <vector>
@@ -19,61 +18,57 @@ using raft::Boot;
 using raft::peer_of;
 using raft::Term;
 
-constexpr std::uint64_t kRemembered = SequenceWindow::kRemembered;
+constexpr std::uint64_t kMostGaps = TakenSequences::kMostGaps;
+// Locks have a limit of their own, and both limits have a reserve.
+static_assert(kMostGaps > 3 * ReplicaOptions{}.waiting_requests);
 
-TEST(SequenceWindow, TakesEachSequenceOnce) {
-  SequenceWindow window;
-  EXPECT_TRUE(window.take(1));
-  EXPECT_FALSE(window.take(1));
+TEST(TakenSequences, TakesEachSequenceOnceInAnyOrder) {
+  TakenSequences taken;
+  for (const std::uint64_t sequence : {5U, 3U, 9U, 1U}) EXPECT_TRUE(taken.take(sequence));
+  for (const std::uint64_t sequence : {1U, 3U, 5U, 9U}) EXPECT_FALSE(taken.take(sequence));
+  EXPECT_TRUE(taken.take(4));
 }
 
-TEST(SequenceWindow, TakesSequencesInAnyOrder) {
-  SequenceWindow window;
-  for (const std::uint64_t sequence : {5U, 3U, 9U, 1U}) EXPECT_TRUE(window.take(sequence));
-  for (const std::uint64_t sequence : {1U, 3U, 5U, 9U}) EXPECT_FALSE(window.take(sequence));
-  EXPECT_TRUE(window.take(4));
+TEST(TakenSequences, TakesSequenceThatVeryManyHaveOvertaken) {
+  TakenSequences taken;
+  for (std::uint64_t later = 2; later < 10 * kMostGaps; ++later) ASSERT_TRUE(taken.take(later));
+  EXPECT_TRUE(taken.take(1));
+  EXPECT_FALSE(taken.take(1));
 }
 
-TEST(SequenceWindow, RefusesSequencesOlderThanWindow) {
-  SequenceWindow window;
-  ASSERT_TRUE(window.take(kRemembered + 10));
-  EXPECT_TRUE(window.take(11));
-  EXPECT_FALSE(window.take(10));  // never taken, but too old for the window to know that
+TEST(TakenSequences, ClosesOldestGapBeyondLimit) {
+  TakenSequences taken;
+  for (std::uint64_t gaps = 1; gaps <= kMostGaps + 1; ++gaps) ASSERT_TRUE(taken.take(2 * gaps));
+  EXPECT_FALSE(taken.take(1));  // never taken, but no longer known to be missing
+  EXPECT_FALSE(taken.take(2));
+  EXPECT_TRUE(taken.take(3));
 }
 
-TEST(SequenceWindow, RemembersRecentSequencesAfterLongJump) {
-  SequenceWindow window;
-  ASSERT_TRUE(window.take(1));
-  ASSERT_TRUE(window.take(kRemembered));
-  EXPECT_FALSE(window.take(1));
-  ASSERT_TRUE(window.take(10 * kRemembered));
-  // These two use the places of 1 and kRemembered in the ring buffer.
-  EXPECT_TRUE(window.take(9 * kRemembered + 1));
-  EXPECT_FALSE(window.take(10 * kRemembered));
+TEST(TakenSequences, ClosesOldestGapIfSplitExceedsLimit) {
+  TakenSequences taken;
+  for (std::uint64_t gaps = 1; gaps <= kMostGaps; ++gaps) ASSERT_TRUE(taken.take(4 * gaps));
+  ASSERT_TRUE(taken.take(10));
+  EXPECT_FALSE(taken.take(3));
+  EXPECT_TRUE(taken.take(5));
 }
 
-TEST(SequenceWindow, HandlesLargestSequence) {
-  SequenceWindow window;
-  EXPECT_TRUE(window.take(UINT64_MAX - 1));
-  EXPECT_TRUE(window.take(UINT64_MAX));
-  EXPECT_FALSE(window.take(UINT64_MAX));
-  EXPECT_FALSE(window.take(UINT64_MAX - 1));
-  EXPECT_TRUE(window.take(UINT64_MAX - 2));
+TEST(TakenSequences, HandlesExtremeSequences) {
+  TakenSequences taken;
+  EXPECT_FALSE(taken.take(0));
+  EXPECT_TRUE(taken.take(UINT64_MAX - 1));
+  EXPECT_TRUE(taken.take(UINT64_MAX));
+  EXPECT_FALSE(taken.take(UINT64_MAX));
+  EXPECT_FALSE(taken.take(UINT64_MAX - 1));
+  EXPECT_TRUE(taken.take(UINT64_MAX - 2));
 }
 
-RC_GTEST_PROP(SequenceWindowProperty, BehavesLikeSetThatForgetsOldSequences, ()) {
-  SequenceWindow window;
-  std::set<std::uint64_t> taken;
-  std::uint64_t highest = 0;
-  const auto steps = *rc::gen::arbitrary<std::vector<std::int16_t>>();
-  for (const std::int16_t step : steps) {
-    // Most sequences are close to the highest. Some are near the end of the window or outside it.
-    const std::int64_t near = step % 8 == 0 ? step * 3 : step % 100;
-    const auto sequence =
-        static_cast<std::uint64_t>(std::max<std::int64_t>(0, std::int64_t(highest) + near));
-    highest = std::max(highest, sequence);
-    const bool known = highest - sequence < kRemembered;
-    RC_ASSERT(window.take(sequence) == (known && taken.insert(sequence).second));
+RC_GTEST_PROP(TakenSequencesProperty, BehavesLikeSet, ()) {
+  TakenSequences taken;
+  std::set<std::uint64_t> model;
+  // Clusters of neighbouring numbers, which lie far apart.
+  for (const std::uint8_t choice : *rc::gen::arbitrary<std::vector<std::uint8_t>>()) {
+    const std::uint64_t sequence = 1 + choice % 16 + std::uint64_t{choice / 16U % 3} * 1'000'000;
+    RC_ASSERT(taken.take(sequence) == model.insert(sequence).second);
   }
 }
 
@@ -87,24 +82,7 @@ TEST(TakenForwards, DistinguishesServersAndTheirBoots) {
   EXPECT_TRUE(forwards.take({raft::id_of(1), raft::Incarnation(5)}, Boot(1), 7));
 }
 
-TEST(TakenForwards, TakesCommandThatManyQueriesHaveOvertaken) {
-  TakenForwards forwards;
-  forwards.begin(Term(1));
-  ASSERT_TRUE(forwards.take(peer_of(1), Boot(1), 100'000, true));
-  EXPECT_TRUE(forwards.take(peer_of(1), Boot(1), 7));
-}
-
-TEST(TakenForwards, TakesQueryThatManyQueriesHaveOvertaken) {
-  TakenForwards forwards;
-  forwards.begin(Term(1));
-  ASSERT_TRUE(forwards.take(peer_of(1), Boot(1), 7 + kRemembered, true));
-  EXPECT_TRUE(forwards.take(peer_of(1), Boot(1), 7, true));
-  EXPECT_TRUE(forwards.take(peer_of(1), Boot(1), 8, true));
-  EXPECT_FALSE(forwards.take(peer_of(1), Boot(1), 8, true));
-  EXPECT_FALSE(forwards.take(peer_of(1), Boot(1), 7 + kRemembered, true));
-}
-
-// The window of the older boot is gone, so its forwards may have been taken already.
+// The record of the older boot is gone, so its forwards may have been taken already.
 TEST(TakenForwards, RefusesForwardsOfOlderBoot) {
   TakenForwards forwards;
   forwards.begin(Term(1));
