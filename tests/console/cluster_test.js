@@ -85,7 +85,7 @@ test('marks its data as old while its server is down, and resumes', async (t) =>
 test('keeps the selection and announces nothing at a refresh, and pauses', async (t) => {
   const [server] = await startCluster(t, 1);
   const page = await openConsole(t, server);
-  await shows(page, '#announcement', /leads/);
+  await shows(page, '#announcement', /^HEALTHY: n1 leads/);
   await page.locator('#announcement').evaluate((region) => region.replaceChildren());
   await page.locator('#nodes th').selectText();
   await server.put('a', '');
