@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "core/codec/message_codec.h"
+#include "core/raft/leader_lease.h"
 #include "sim/trace/grammar.h"
 
 namespace anchor::sim {
@@ -23,6 +24,17 @@ Journal::Trouble trouble_of(const Node& node) {
   if (node.paused || node.starved) return kPaused;
   if (node.room != Room::kAmple) return kShortage;
   return node.slow_disk != Duration() || node.sync ? kSlowDisk : kNone;
+}
+
+// Returns when the node's lease as the leader ends, in the world's time; `now` if it has none.
+Instant lease_end_of(const Node& node, Instant now) {
+  if (!node.up()) return now;
+  const raft::Raft& raft = node.replica->raft();
+  const auto* leader = std::get_if<raft::Leader>(&raft.role());
+  if (leader == nullptr || raft.commit_index() < leader->first_index) return now;
+  // The lease of a sole voter has no end.
+  const Instant latest = node.clock.at(now) + std::chrono::days(1);
+  return node.clock.when(std::min(raft::lease_end(raft.state(), *leader), latest), now);
 }
 
 Journal::Terms terms_of(const raft::Log& log) {
@@ -163,6 +175,7 @@ void Chronicler::observe(Driver& driver) {
   for (const Words& setting : write_settings(world_->setup()))
     journal_.settings.push_back(join_words(setting));
   statuses_.resize(driver.size());
+  leases_matter_ = world_->setup().background.drift_ppm != 0;
   driver.world().add_witness(*this);
 }
 
@@ -171,6 +184,7 @@ Journal Chronicler::finish(Instant end) {
   for (Journal::Call& call : journal_.calls) {
     if (call.ending == Journal::Ending::kWaiting) call.ended = journal_.end;
   }
+  if (!leases_matter_) journal_.leases.clear();
   return std::move(journal_);
 }
 
@@ -190,8 +204,20 @@ void Chronicler::begin(const Node& node, std::string what) {
   journal_.activity.what = std::move(what);
 }
 
+void Chronicler::follow_lease(const Node& node) {
+  const Moment end = std::max<Moment>(now(), lease_end_of(node, world_->now()));
+  const auto last = leases_.find(node.number);
+  if (last != leases_.end() && journal_.leases[last->second].end > now()) {
+    journal_.leases[last->second].end = end;
+  } else if (end > now()) {
+    leases_[node.number] = journal_.leases.size();
+    journal_.leases.push_back({now(), end, node.number});
+  }
+}
+
 void Chronicler::follow(const Node& node) {
   if (node.is_copy) return;
+  follow_lease(node);
   Journal::Status& last = statuses_[node.number];
   Journal::Status status = node.disk ? last : Journal::Status();
   status.role = node.disk ? Journal::Role::kDown : Journal::Role::kAbsent;
@@ -351,6 +377,8 @@ void Chronicler::links_changed() {
 }
 
 void Chronicler::requested(const Node& node, const ClientRequest& request) {
+  const auto* read = std::get_if<Read>(&request.body);
+  leases_matter_ |= read != nullptr && read->consistency == Consistency::kLease;
   std::string text = request_text(request.body);
   if (request.id < after_step_) {
     calls_.emplace(request.id,

@@ -56,11 +56,13 @@ class Chronicler final : private Witness {
   void end_watch(std::uint64_t watcher, const char* why);
   void end_watches(const Node& node, const char* why);
   void follow(const Node& node);
+  void follow_lease(const Node& node);
   void begin(const Node& node, std::string what);
 
   const World* world_ = nullptr;
   Journal journal_;
   std::vector<Journal::Status> statuses_;
+  bool leases_matter_ = false;
   const Trace* trace_ = nullptr;
   // These numbers are places in the journal's lists.
   std::optional<std::size_t> step_;
@@ -68,6 +70,7 @@ class Chronicler final : private Witness {
   std::map<RequestId, std::size_t> calls_;
   std::map<std::uint64_t, std::size_t> etcd_calls_;  // by client
   std::map<std::uint64_t, std::size_t> watches_;     // the open ones, by watcher
+  std::map<std::size_t, std::size_t> leases_;        // the last one, by node
   // Requests from this one on are made by a server, and not by the current step.
   RequestId after_step_;
   std::map<RequestId, std::string> servers_requests_;  // unanswered, with their texts

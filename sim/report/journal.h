@@ -67,6 +67,12 @@ struct Journal {
     Status status;
     Terms terms;
   };
+  // A time in which a leader believes, by its own clock, that it may answer reads alone.
+  struct Lease {
+    Moment at;
+    Moment end;  // may be after the end of the run
+    std::size_t node;
+  };
   struct Message {
     Moment sent;
     Moment ended;
@@ -155,6 +161,7 @@ struct Journal {
   std::string excuse{};  // as in SimulationResult
   // Each is in the order of time; messages by their ends.
   std::vector<State> states;
+  std::vector<Lease> leases;  // empty unless clocks drift or a client reads by lease
   std::vector<Message> messages;
   std::vector<Note> notes;
   std::vector<Call> calls;

@@ -48,6 +48,7 @@ class PageData {
               {"links", links()},           {"entries", entries()},
               {"watches", watches()},       {"deliveries", deliveries()},
               {"steps", steps()},           {"settings", journal_.settings}};
+    data["leases"] = leases();
     data["story"] = story();
     data["texts"] = std::move(texts_);
     return data;
@@ -93,6 +94,16 @@ class PageData {
       const auto& [role, trouble, term, commit, base, last] = state->status;
       add(numbers, previous, std::max(begin_, state->at), state->node, role, trouble, term.value(),
           commit.value(), base.value(), last.index.value(), terms);
+    }
+    return numbers.text;
+  }
+
+  std::string leases() {
+    Numbers numbers;
+    Moment previous;
+    for (const Journal::Lease& lease : journal_.leases) {
+      const Moment at = std::max(begin_, lease.at);
+      if (lease.end > at) add(numbers, previous, at, (lease.end - at).count(), lease.node);
     }
     return numbers.text;
   }

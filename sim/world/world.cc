@@ -131,8 +131,8 @@ void World::carry_out(const Purge& purge) {
 void World::carry_out(const JumpClock& jump) {
   Node& node = at(jump.server);
   state_.count(FaultCounts::kClockJumps);
-  state_.note(node, "has its clock jump by " + duration_text(jump.forward));
   node.clock.jump(now(), jump.forward);
+  state_.note(node, "has its clock jump by " + duration_text(jump.forward));
   // Timers run on another clock and are late at worst: the node notices the jump at its next turn.
   if (node.up())
     state_.wake(node, now() + state_.choices.between(0us, 10ms, Stream::kTurn, node.number));

@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { assertAccessible, follow, press, shows } from './browser.js';
-import { assertFitsWindow, openPage, openReport } from './reports.js';
+import { assertFitsWindow, openPage, openReport, openReportOf } from './reports.js';
 import { program, run, scratch } from './servers.js';
 
 /** @import {Page} from 'playwright-core' */
@@ -200,4 +201,14 @@ test('the player shows expiring timeouts, a repair and the voters', async (conte
   const seen = await stepThrough(page, '#actors .server:has(.timeout) b, #actors .role, #members');
   for (const part of [/,n1,follower/, /repairing/, /^voters n1, n2, n3,/, /joint with/])
     assert.match(seen.join('\n'), new RegExp(part, 'm'));
+});
+
+test('the player shows two leaders that both believe in their leases', async (context) => {
+  const lesson = new URL('../../sim/lessons/8-drifting-clocks.trace', import.meta.url);
+  const page = await openReportOf(context, [fileURLToPath(lesson)]);
+  await shows(page, '#lease-key', 'has a lease');
+  await shows(page, '#actors .server:has(.lease) b', /^n1\nn[23]$/);
+  await page.keyboard.press('Home');
+  await shows(page, '#actors .lease', '');
+  await assertAccessible(page);
 });

@@ -120,6 +120,26 @@ test('the report joins a lost write to its own answer and line', async (context)
   await shows(page, SELECTED, /asks n3: put k green/);
   await assertLabelsApart(page, ['#diagram']);
   assert(await page.locator('#chart').isHidden());
+  assert(await page.locator('#lease-key').isHidden());
+  assert.equal(await page.locator('#lease-help[hidden]').count(), 1);
+});
+
+test('the report underlines the lane of a leader that has a lease', async (context) => {
+  const page = await openReport(context, ['elect n2', '1s get k by-lease', 'wait 100ms']);
+  const green = await page
+    .locator('#lease-key')
+    .evaluate((key) => getComputedStyle(key).borderBottomColor);
+  const edge = (await page.locator('#diagram').evaluate((canvas) => canvas.clientWidth)) - 10;
+  for (const server of [1, 2, 3]) {
+    const { top, bottom } = await labelOf(page, new RegExp(`^n${server}$`));
+    assert.equal((await colourAt(page, edge, (top + bottom) / 2 + 13)) === green, server === 2);
+  }
+});
+
+test('the report counts watchers whose lanes are too thin for names', async (context) => {
+  const watches = Array.from({ length: 12 }, (_, i) => `watch k watcher ${i}`);
+  const page = await openReport(context, ['elect n1', ...watches, 'put k v']);
+  for (const label of [/^12$/, /^watchers$/]) await labelOf(page, label);
 });
 
 test('the report charts the latencies of many requests', async (context) => {
@@ -139,7 +159,7 @@ test('the report of try states its failover, and opens on all of it', async (con
   const page = await openReportOf(context, [TRACE]);
   await shows(page, '#summary', new RegExp(`failover took ${figure} ms`));
   const labels = [new RegExp(`^failover: ${figure} ms`), /^crashes/, /^leader, term [3-9]/];
-  for (const label of labels) await labelOf(page, label);
+  for (const label of [...labels, /^up to \d\d+$/, /^requests$/]) await labelOf(page, label);
   await assertLabelsApart(page);
 });
 

@@ -93,6 +93,42 @@ TEST(Journal, KeepsACallBeforeAnEndInTheSameInstant) {
   EXPECT_LT(call.at, call.ended);
 }
 
+TEST(Journal, HasLeasesOnlyIfTheyMatter) {
+  EXPECT_TRUE(chronicle(trace_of("elect n1\nget k\nwait 1s\n")).journal.leases.empty());
+  const Journal alone = chronicle(trace_of("servers 1\n1s get k by-lease\nwait 1s\n")).journal;
+  ASSERT_EQ(alone.leases.size(), 1U);
+  EXPECT_GT(alone.leases[0].end, alone.end);
+  EXPECT_FALSE(chronicle(trace_of("clock-drift 1%\nelect n1\nwait 1s\n")).journal.leases.empty());
+}
+
+TEST(Journal, BeginsLeaseWhenTheLeaderHasCommittedAnEntry) {
+  const Journal journal = chronicle(trace_of("servers 1\n1s get k by-lease\nwait 1s\n")).journal;
+  const auto committed = std::ranges::find_if(journal.states, [](const Journal::State& state) {
+    return state.status.role == Journal::Role::kLeader && state.status.commit > raft::Index();
+  });
+  ASSERT_NE(committed, journal.states.end());
+  ASSERT_EQ(journal.leases.size(), 1U);
+  EXPECT_EQ(instant_of(journal.leases[0].at), instant_of(committed->at));
+}
+
+TEST(Journal, EndsLeaseWhenTheClockJumpsPastIt) {
+  const Journal journal =
+      chronicle(trace_of("clock-drift 1%\nelect n1\n2s jump-clock n1 10s\nwait 1s\n")).journal;
+  ASSERT_FALSE(journal.leases.empty());
+  EXPECT_EQ(instant_of(journal.leases[0].end), Instant(2s));
+}
+
+TEST(Journal, EndsLeaseWhenItRunsOutOrItsServerStops) {
+  const Journal journal = chronicle(trace_of("elect n1\n1s get k by-lease\n2s isolate n1\n"
+                                             "elect n2\n5s crash n2\nwait 10ms\n"))
+                              .journal;
+  ASSERT_EQ(journal.leases.size(), 2U);
+  EXPECT_EQ(journal.leases[0].node, 0U);
+  EXPECT_GT(journal.leases[0].end, Instant(2s));
+  EXPECT_LT(journal.leases[0].end, journal.leases[1].at);
+  EXPECT_EQ(instant_of(journal.leases[1].end), Instant(5s));
+}
+
 TEST(Journal, MarksOneSideOfACut) {
   const Journal journal =
       chronicle(trace_of("servers 4\ncut n1,n3 from others\nheal\ncut n1,n2,n3 from n4 one-way\n"))

@@ -14,6 +14,18 @@ export const BAR_STYLES = {
   waiting: { pale: '#ffffff', strong: '#566070', meaning: 'no answer yet' },
   watch: { pale: '#d9f1f7', strong: '#0a7c99', meaning: 'watch, with a mark for each delivery' },
 };
+/**
+ * @typedef {object} Naming
+ * @property {string} noun stands before the number of a lane
+ * @property {(lanes: number) => string[]} crowd returns the lines that name all lanes together
+ */
+/** @type {Naming} */
+export const CLIENTS = {
+  noun: 'client',
+  crowd: (lanes) => [`up to ${lanes}`, 'requests', 'at once'],
+};
+/** @type {Naming} */
+export const WATCHERS = { noun: 'watcher', crowd: (lanes) => [`${lanes}`, 'watchers'] };
 const TWO_LINES = 2 * LINE_HEIGHT + 8;
 
 /** @param {Bar[]} bars */
@@ -21,11 +33,11 @@ const lanesOf = (bars) => [...new Set(bars.map(({ lane }) => lane))].sort((a, b)
 
 export class ClientLanes {
   /**
-   * @param {string} noun @param {Bar[]} bars @param {(RunEvent & {lane: number})[]} marks
+   * @param {Naming} naming @param {Bar[]} bars @param {(RunEvent & {lane: number})[]} marks
    * @param {{top: number, mostHeight: number}} room
    */
-  constructor(noun, bars, marks, { top, mostHeight }) {
-    this.noun = noun;
+  constructor(naming, bars, marks, { top, mostHeight }) {
+    this.naming = naming;
     this.bars = bars;
     this.marks = marks;
     this.top = top;
@@ -42,11 +54,16 @@ export class ClientLanes {
     const pitch = Math.min(TWO_LINES, this.height / lanes.length);
     const tops = new Map(lanes.map((lane, i) => [lane, this.top + i * pitch]));
     const height = pitch > 4 ? pitch - 2 : Math.max(1, pitch);
-    for (const [lane, y] of tops) {
-      const middle = y + height / 2;
-      if (pitch > 4) sheet.box('#0000001a', GUTTER, middle, sheet.width, 1);
-      sheet.write(`${this.noun} ${lane}`, 0, middle, { colour: FAINT, room: GUTTER - 2 });
-    }
+    for (const y of pitch > 4 ? tops.values() : [])
+      sheet.box('#0000001a', GUTTER, y + height / 2, sheet.width, 1);
+    // Lanes that are too thin for their own names get one name together.
+    const { noun, crowd } = this.naming;
+    const crowded = pitch < LINE_HEIGHT;
+    const names = crowded ? crowd(lanes.length) : lanes.map((lane) => `${noun} ${lane}`);
+    names.forEach((name, i) => {
+      const y = crowded ? (i + 0.5) * LINE_HEIGHT : i * pitch + height / 2;
+      sheet.write(name, 0, this.top + y, { colour: FAINT, room: GUTTER - 2 });
+    });
     for (const bar of bars) drawBar(diagram, bar, tops.get(bar.lane) ?? 0, height);
     for (const event of this.marks.filter(({ at }) => at >= from && at <= to)) {
       const [x, y] = [diagram.xOf(event.at), (tops.get(event.lane) ?? this.top) + height - 2];

@@ -1,5 +1,5 @@
 // Draws the clients and the servers as lanes from left to right, and the servers' messages.
-import { ClientLanes } from './clients.js';
+import { CLIENTS, ClientLanes, WATCHERS } from './clients.js';
 import { countWhile, isInPast, millisBetween, nameOf, secondsOf } from './run.js';
 import { FAINT, GUTTER, INK, LINE_HEIGHT, ORANGE, RED, Sheet } from './sheet.js';
 
@@ -27,6 +27,7 @@ const TERM_COLOURS = [
   ['#1f62c4', '#c8defc'],
   ['#00798c', '#b4eef2'],
 ];
+const LEASE = '#1d8a3c';
 const [LEFT, RIGHT, BAR, ROW] = [GUTTER + 8, 16, 16, 18];
 // The events that get a label, in the order of their claim to room.
 const LABELLED = ['violation', 'fault', 'cause', 'incident', 'step', 'message'];
@@ -55,8 +56,8 @@ export class Diagram {
     this.view = view;
     // From the top: times, the failover, clients, watchers, steps, cuts, servers.
     const top = ROW + (run.about.failover ? ROW : 0) + 4;
-    this.clients = new ClientLanes('client', run.calls, [], { top, mostHeight: 150 });
-    this.watchers = new ClientLanes('watcher', run.watches, run.deliveries, {
+    this.clients = new ClientLanes(CLIENTS, run.calls, [], { top, mostHeight: 150 });
+    this.watchers = new ClientLanes(WATCHERS, run.watches, run.deliveries, {
       top: this.clients.bottom + 4,
       mostHeight: 60,
     });
@@ -121,6 +122,7 @@ export class Diagram {
     this.clients.draw(this);
     this.watchers.draw(this);
     for (const server of this.run.servers) this.drawLane(server);
+    for (const server of this.run.servers) this.drawLeases(server);
     sheet.box('#1c243066', this.xOf(this.view.selected.at), this.cutsTop, 1, this.height);
     this.drawEvents();
     sheet.pen.clearRect(0, 0, GUTTER, this.height);
@@ -194,6 +196,17 @@ export class Diagram {
       sheet.box(ground, x, y - BAR / 2, Math.max(1, width - 1), BAR);
       const style = { colour: role === 'leader' ? '#fff' : INK, ground, room: width - 8 };
       if (width >= 36) sheet.write(captionOf(state), x + 4, y + 1, style);
+    }
+  }
+
+  /** @param {number} server */
+  drawLeases(server) {
+    const { sheet, run } = this;
+    const y = this.yOf(server) + BAR / 2 + 3;
+    for (const { at, end } of run.leases[server]) {
+      const x = Math.max(GUTTER, this.xOf(at));
+      const right = end > run.end ? this.xOf(run.end) + 24 : this.xOf(end);
+      if (right > x && x < sheet.width) sheet.box(LEASE, x, y, Math.min(sheet.width, right) - x, 4);
     }
   }
 

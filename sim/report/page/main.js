@@ -157,6 +157,7 @@ function showKeys() {
   const kinds = new Set([...run.calls, ...run.watches].map(({ kind }) => kind));
   byId('bar-keys').hidden = kinds.size === 0;
   for (const kind of kinds) appendKey(byId('bar-keys'), kind);
+  for (const id of ['lease-key', 'lease-help']) byId(id).hidden = run.leases.flat().length === 0;
 }
 
 function followPointer() {

@@ -27,7 +27,7 @@
  * @property {{file: string, title: string} | null} next
  *
  * @typedef {{about: About, servers: number, begin: number, end: number, kinds: string[],
- *            texts: string[], states: string, messages: string, notes: string,
+ *            texts: string[], states: string, leases: string, messages: string, notes: string,
  *            calls: string, links: string, entries: string, watches: string,
  *            deliveries: string, steps: string, settings: string[], story: Story,
  *            lesson?: Lesson}} Data
@@ -289,6 +289,10 @@ export class Run {
         terms: data.texts[terms],
       });
     }
+    /** @type {{at: number, end: number}[][]} the leaders' leases, by server */
+    this.leases = this.states.map(() => []);
+    for (const [at, lasts, server] of records(data.leases, 3))
+      this.leases[server].push({ at, end: at + lasts });
     /** The servers that exist at some time. */
     this.servers = [...this.states.keys()].filter((server) =>
       this.states[server].some(({ role }) => role !== 'absent'),
@@ -311,6 +315,12 @@ export class Run {
   stateAt(server, time) {
     const states = this.states[server];
     return states[countWhile(states, ({ at }) => at <= time) - 1];
+  }
+
+  /** @param {number} server @param {number} time */
+  hasLease(server, time) {
+    const leases = this.leases[server];
+    return time < (leases[countWhile(leases, ({ at }) => at <= time) - 1]?.end ?? 0);
   }
 
   /** Returns the last step that has begun. @param {number} time @returns {Step | undefined} */

@@ -119,6 +119,9 @@ export class Scene {
     byId('members').textContent = this.membersOf(states.map(({ state }) => state));
     const sentences = [
       ...states.map(({ server, state }) => `${nameOf(server)}: ${conditionOf(state)}`),
+      ...states.flatMap(({ server }) =>
+        run.hasLease(server, time) ? [`${nameOf(server)} has a lease`] : [],
+      ),
       ...(cut?.text ? [cut.text] : []),
       ...named.slice(0, MOST_NAMED_MESSAGES).map(({ message }) => message.text),
     ];
@@ -177,6 +180,7 @@ export class Scene {
     append(disc, 'b', nameOf(server));
     append(disc, 'span', `term ${term}`, 'term');
     append(disc, 'span', repairs ? 'repairing' : conditionOf(state), 'role');
+    if (this.run.hasLease(server, time)) append(disc, 'span', 'lease', 'lease');
     const timeouts = this.timeouts[server];
     const timeout = timeouts[countWhile(timeouts, (each) => each.end <= time)];
     if (!timeout || timeout.at > time || role === 'down') return;
