@@ -87,7 +87,7 @@ backup:
   encrypt: true
   # Has the file `key`. Default: NAME-backup-key.
   keySecretName: ""
-  # Every revision of the first term is kept, then one snapshot for each day and week. "": everything.
+  # Keeps every revision of a window, then one snapshot for each day and week. "": everything.
   keep: 24h,7d,4w
   # Further options of `anchorctl backup run`.
   extraArgs: []
