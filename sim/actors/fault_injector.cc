@@ -164,7 +164,7 @@ void FaultInjector::repeat_late() {
   driver_.perform(Request{.server = follower,
                           .body = kv::LeaseQuery{kv::LeaseId(UINT32_MAX)},
                           .caller = users_.root(),
-                          .clients = 4000});
+                          .clients = 5000});
 }
 
 // --- Processes ----------------------------------------------------------------------------------
