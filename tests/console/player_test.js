@@ -208,7 +208,7 @@ test('the player shows two leaders that both believe in their leases', async (co
   const page = await openReportOf(context, [fileURLToPath(lesson)]);
   await shows(page, '#lease-key', 'has a lease');
   await shows(page, '#actors .server:has(.lease) b', /^n1\nn[23]$/);
+  await assertAccessible(page);
   await page.keyboard.press('Home');
   await shows(page, '#actors .lease', '');
-  await assertAccessible(page);
 });

@@ -125,15 +125,23 @@ test('the report joins a lost write to its own answer and line', async (context)
 });
 
 test('the report underlines the lane of a leader that has a lease', async (context) => {
-  const page = await openReport(context, ['elect n2', '1s get k by-lease', 'wait 100ms']);
+  const lines = ['elect n1', '1s get k by-lease', 'isolate n1', 'elect n2', 'wait 100ms'];
+  const page = await openReport(context, lines);
   const green = await page
     .locator('#lease-key')
     .evaluate((key) => getComputedStyle(key).borderBottomColor);
   const edge = (await page.locator('#diagram').evaluate((canvas) => canvas.clientWidth)) - 10;
-  for (const server of [1, 2, 3]) {
-    const { top, bottom } = await labelOf(page, new RegExp(`^n${server}$`));
-    assert.equal((await colourAt(page, edge, (top + bottom) / 2 + 13)) === green, server === 2);
-  }
+  /** @param {number} x */
+  const underlinedAt = async (x) => {
+    const names = [];
+    for (const name of ['n1', 'n2', 'n3']) {
+      const { top, bottom } = await labelOf(page, new RegExp(`^${name}$`));
+      if ((await colourAt(page, x, (top + bottom) / 2 + 13)) === green) names.push(name);
+    }
+    return names;
+  };
+  assert.deepEqual(await underlinedAt((await labelOf(page, /^get k by-lease/)).left), ['n1']);
+  assert.deepEqual(await underlinedAt(edge), ['n2']);
 });
 
 test('the report counts watchers whose lanes are too thin for names', async (context) => {
