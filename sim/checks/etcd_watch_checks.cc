@@ -101,7 +101,7 @@ void EtcdWatchChecks::check_events(Open& open, std::int64_t name, Response::Even
   if (!fragmented_) {
     open.last_event = process_.now;
     require(process_.may_read(caller_, open.watch.range, process_.applied()), "watch-rights",
-            "gets events without the permission to read them");
+            "gets events without permission to read them");
   }
   const std::size_t estimate = body.events.size_bytes();
   std::size_t count = 0;
@@ -161,7 +161,7 @@ void EtcdWatchChecks::drained() {
     all_begun &= begun;
     if (!ticked) continue;
     require(process_.may_read(caller_, open.watch.range, process_.applied()), "watch-rights",
-            "keeps a watch without the permission for it");
+            "keeps a watch without permission to read its keys");
     if (begun && open.asked.notifies_progress)
       require(++open.silent_ticks <= kMostSilentTicks, "progress-when-due",
               "gets no periodic notice");

@@ -87,7 +87,8 @@ backup:
   encrypt: true
   # Has the file `key`. Default: NAME-backup-key.
   keySecretName: ""
-  # Keeps every revision of a window, then one snapshot for each day and week. "": everything.
+  # 24h,7d,4w keeps every revision for 24 hours, then one snapshot a day for 7 days and one a week
+  # for 4 weeks. "": keep everything.
   keep: 24h,7d,4w
   # Further options of `anchorctl backup run`.
   extraArgs: []
