@@ -12,9 +12,8 @@ bench_usage() {
   bench backup [--s3] [MEGABYTES [SECONDS]]
                            measure a continuous backup of such objects; default: 2000 MB, into a
                            directory. --s3: into MinIO, as for check s3
-  bench bucket [MINUTES [RELEASED]]
-                           count idle agents' requests to S3 for this time (default: 80), and time a
-                           restore at 40 ms a request against a release (as in check compat)
+  bench bucket [MINUTES]   count idle agents' requests to S3 for this time (default: 80), and time a
+                           restore at 40 ms a request
   bench cpu [OPTIONS]      measure CPU time and system calls per operation, for each thread
   bench instructions [OPTIONS] [DIRECTORY...]
                            count the instructions of a put, also for other versions
@@ -78,6 +77,7 @@ bench_report() {
 cmd_bench() {
   local targets=(anchor anchorctl launcher)
   [[ ${1:--} != -* ]] || set -- compare "$@"
+  [[ ! $* =~ ^(bucket|report|build)\ --help$ ]] || set -- help
   case $1 in
     help) bench_usage && return ;;
     build | history)
@@ -94,11 +94,9 @@ cmd_bench() {
       return
       ;;
     bucket)
+      [[ $* =~ ^bucket( [1-9][0-9]*)?$ ]] || fail "bench bucket takes only whole minutes, as in 80"
       install_missing python3
       build release "${targets[@]}"
-      install_for_earlier_releases
-      RELEASED_ANCHORCTL=$(tests/compat/released.sh "${@:3}")ctl
-      export RELEASED_ANCHORCTL
       MINUTES=${2:-80} exec tests/backup/run.sh build bucket_bench.Bench
       ;;
     instructions) install_missing valgrind ;;
