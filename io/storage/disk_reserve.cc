@@ -125,6 +125,14 @@ void DiskWatch::write(std::uint64_t bytes, const std::function<void()>& work) {
   writing_bytes_ -= bytes;
 }
 
+DiskRoomFound DiskWatch::make_room() {
+  DiskRoomFound room = look();
+  // The check that deletes the file reports the free space from before that, so check again.
+  if (room.short_of_disk) room = look();
+  room.free_bytes -= std::min(room.free_bytes, writing_bytes_.load());
+  return room;
+}
+
 void DiskWatch::follow() {
   const NextSnapshot next = handlers_.next_snapshot();
   std::unique_lock lock(shared_mutex_);
@@ -139,15 +147,16 @@ void DiskWatch::look_in_lane() {
   if (lane_.idle()) lane_.run([this] { look(); }, [this] { follow(); });
 }
 
-void DiskWatch::look() {
+DiskRoomFound DiskWatch::look() {
   const std::lock_guard checking(reserve_mutex_);
-  if (!handlers_.has_directory()) return;
+  if (!handlers_.has_directory()) return {.measured = false};
   std::unique_lock lock(shared_mutex_);
   const NextSnapshot snapshot = snapshot_;
   lock.unlock();
   DiskRoomFound room = reserve_.look(snapshot, writing_bytes_);
   lock.lock();
-  unreported_ = std::move(room);
+  unreported_ = room;
+  return room;
 }
 
 void DiskWatch::found(const DiskRoomFound& found) {

@@ -88,14 +88,18 @@ class DiskWatch {
   // Makes a check if one is due, then calls `work`, which writes `bytes`. Until it returns, all
   // checks count these bytes as used. Call on the thread that writes.
   void write(std::uint64_t bytes, const std::function<void()>& work);
+  // Makes a check for the snapshot that follow() has announced. The free space in the result
+  // includes that of a deleted reserve file, and excludes what running writes need. Call on the
+  // thread that is about to save the snapshot.
+  DiskRoomFound make_room();
   // Reports what the other threads have found, and tells them about the next snapshot. Call when a
-  // commit is durable, and when the saving of a snapshot begins.
+  // commit is durable, and before the saving of a snapshot begins.
   void follow();
   void close(std::function<void()> closed);
 
  private:
   void look_in_lane();
-  void look();  // on another thread
+  DiskRoomFound look();  // on another thread
   void found(const DiskRoomFound& found);
 
   Handlers handlers_;

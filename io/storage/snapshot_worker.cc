@@ -72,6 +72,7 @@ void SnapshotWorker::save(SnapshotSave request) {
   abandons_save_ = false;
   check_digest(request.store);
   const raft::LogPosition position = request.position;
+  const std::uint64_t bytes = request.store.snapshot_bytes();
   auto save = std::make_shared<storage::SnapshotSave>(
       saving_files_,
       storage::SnapshotMeta{.cluster_id = cluster_id_,
@@ -80,16 +81,20 @@ void SnapshotWorker::save(SnapshotSave request) {
                             .configuration = std::move(request.configuration.configuration)},
       std::move(request.store));
   auto file = std::make_shared<Result<std::optional<raft::SnapshotFile>>>();
+  auto fits = std::make_shared<bool>(true);
   // The job destroys the copy of the state on its thread, because that may take a while.
   saving_.run(
-      [this, save, file, position]() mutable {
-        *file = carry_out(*std::exchange(save, nullptr), true);
+      [this, save, file, fits, position, bytes]() mutable {
+        *fits = handlers_.fits(bytes);
+        if (*fits) *file = carry_out(*save, true);
+        save.reset();
         // The unfinished file may be what fills the disk.
         if (!*file) {
           static_cast<void>(saving_files_.remove(storage::unfinished_snapshot_name(position)));
         }
       },
-      [this, file] {
+      [this, file, fits] {
+        if (!*fits) return handlers_.no_room();
         if (!*file) return handlers_.not_saved(file->error());
         if (**file) handlers_.saved(SnapshotSaved{***file});
       });

@@ -28,6 +28,8 @@ class SnapshotWorker {
     std::function<void(SnapshotSaved)> saved;
     // A snapshot could not be saved, perhaps for lack of space. Its unfinished file was removed.
     std::function<void(const Error&)> not_saved;
+    // A snapshot was not begun, because `fits` has returned false.
+    std::function<void()> no_room;
     std::function<void(SnapshotWritten)> written;
     std::function<void(SnapshotReceived)> received;
     // A message to send, complete with its chunk.
@@ -42,6 +44,9 @@ class SnapshotWorker {
     // Must call the function, which writes so many bytes of a leader's snapshot. Called on the
     // thread that writes.
     std::function<void(std::uint64_t, const std::function<void()>&)> write;
+    // Returns whether the disk has room for a snapshot of so many bytes. Called on the thread that
+    // is about to save it.
+    std::function<bool(std::uint64_t)> fits;
   };
 
   // Saving, sending and receiving have a lane each, so that none waits for another. `files` says

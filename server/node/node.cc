@@ -66,8 +66,13 @@ NodeSnapshots::Handlers Node::snapshot_handlers() {
       .input = [this](Input input) { take(std::move(input)); },
       .send = [this](const raft::Message& message) { peers_.send(message); },
       .disk_room = [this]() -> const io::DiskRoomFound& { return disk_room(); },
+      .make_room = [this] { return disk_watch_.make_room(); },
       .write = [this](std::uint64_t bytes, const auto& work) { disk_watch_.write(bytes, work); },
-      .begun = [this] { memory_.save_begun(); },
+      .begun =
+          [this] {
+            memory_.save_begun();
+            disk_watch_.follow();
+          },
       .saved = [this] { meters_.snapshot_saved(boottime_now()); },
       .disk_failed =
           [this](const Error& error) {
@@ -180,7 +185,6 @@ void Node::carry_out(Output output, Instant now) {
   snapshots_.hurry(memory_.room() != MemoryRoom::kAmple || raft().state().shortage.of_disk() ||
                    raft::log_is_nearly_scarce(raft().state()) || files_.are_missing());
   snapshots_.carry_out(output);
-  if (output.snapshot_save) disk_watch_.follow();
   if (output.compression_job) compression_.run(*std::move(output.compression_job));
   for (const raft::Event& event : output.events) follow(event);
   if (output.replies.empty()) return;

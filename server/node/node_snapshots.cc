@@ -37,15 +37,18 @@ void NodeSnapshots::carry_out(Output& output) {
       handlers_.begun();
       worker_.save(std::move(*output.snapshot_save));
     } else {
-      postponed_ = {.until = boottime_now(),
-                    .failed = false,
-                    .reason = "not enough disk space for a snapshot"};
-      log_.warn(postponed_->reason + "; will retry");
+      wait_for_room();
     }
   }
   for (raft::SnapshotChunk& chunk : output.snapshot_chunks) worker_.read(std::move(chunk));
   for (raft::InstallSnapshot& part : output.snapshot_parts) worker_.receive(std::move(part));
   if (output.snapshots_kept) worker_.keep(std::move(*output.snapshots_kept));
+}
+
+void NodeSnapshots::wait_for_room() {
+  postponed_ = {
+      .until = boottime_now(), .failed = false, .reason = "not enough disk space for a snapshot"};
+  log_.warn(postponed_->reason + "; will retry");
 }
 
 // The current state may be much smaller than the postponed one: that may be why there is room now.
@@ -67,6 +70,7 @@ io::SnapshotWorker::Handlers NodeSnapshots::worker_handlers() {
                 postponed_ = {
                     .until = boottime_now() + kPause, .failed = true, .reason = error.message};
               },
+          .no_room = [this] { wait_for_room(); },
           .written = give,
           .received = give,
           .chunk_read = [this](const raft::Message& message) { handlers_.send(message); },
@@ -76,7 +80,10 @@ io::SnapshotWorker::Handlers NodeSnapshots::worker_handlers() {
               },
           .failed = handlers_.disk_failed,
           .state_damaged = handlers_.memory_damaged,
-          .write = handlers_.write};
+          .write = handlers_.write,
+          // The latest check may have been for a much smaller state: replaying the log after a
+          // start lets the state grow without any write.
+          .fits = [this](std::uint64_t bytes) { return fits(bytes, handlers_.make_room()); }};
 }
 
 // The state may shrink while its snapshot is written, such as when a full disk drops the history.
@@ -87,8 +94,10 @@ io::NextSnapshot NodeSnapshots::next() const {
 }
 
 bool NodeSnapshots::has_room() const {
-  const io::DiskRoomFound& room = handlers_.disk_room();
-  const std::uint64_t bytes = replica_.store().snapshot_bytes();
+  return fits(replica_.store().snapshot_bytes(), handlers_.disk_room());
+}
+
+bool NodeSnapshots::fits(std::uint64_t bytes, const io::DiskRoomFound& room) const {
   // After many deletes, a small snapshot is what frees disk space.
   const std::uint64_t rest = std::min(bytes, disk_reserve_bytes_ / 8);
   return !room.short_of_disk || room.free_bytes >= bytes + rest;

@@ -32,9 +32,10 @@ class NodeSnapshots {
     std::function<void(const raft::Message&)> send;
     // Returns how much room the disk has.
     std::function<const io::DiskRoomFound&()> disk_room;
-    // See io::SnapshotWorker.
+    // These two are called on the worker's threads; see io::DiskWatch.
+    std::function<io::DiskRoomFound()> make_room;
     std::function<void(std::uint64_t, const std::function<void()>&)> write;
-    // The writing of a snapshot begins.
+    // A snapshot is about to be handed to the worker.
     std::function<void()> begun;
     // A snapshot that the replica has requested is durable.
     std::function<void()> saved;
@@ -82,6 +83,9 @@ class NodeSnapshots {
   };
 
   io::SnapshotWorker::Handlers worker_handlers();
+  // May be called on any thread.
+  bool fits(std::uint64_t bytes, const io::DiskRoomFound& room) const;
+  void wait_for_room();
 
   const std::uint64_t disk_reserve_bytes_;
   const Replica& replica_;

@@ -164,6 +164,47 @@ TEST(SmallVolume, KeepsRoomForSnapshotThatBeganBeforeDeletes) {
   node.kill();
 }
 
+// The first check of the free space sees an empty state. The server then replays 7 MiB, and finds
+// its log too long for the volume. A snapshot that filled the disk could make a commit fail.
+void expect_restart_on_volume_of(const char* size, bool snapshot_fits) {
+  Cluster cluster(1);
+  Node& node = cluster[0];
+  io::SmallDisk disk(node.data_directory(), "1g");
+  if (!disk.mounted()) GTEST_SKIP() << "a file system cannot be mounted here";
+  const std::vector<std::string> options = {"--disk-reserve", "6MiB", "--history-bytes", "0"};
+  node.start(options);
+  ASSERT_TRUE(cluster.wait_until_ready());
+  const std::string value = random_value(64 << 10);
+  for (int i = 0; i < 112; ++i)
+    ASSERT_EQ(node.put("/kv/large" + std::to_string(i), value)->status, 200);
+  ASSERT_TRUE(disk.resize("20m"));
+  ASSERT_TRUE(eventually([&] { return node.status()->at("short_of_disk") == true; }));
+  node.kill();
+
+  ASSERT_TRUE(disk.resize(size));
+  node.start(options);
+  ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
+  if (!snapshot_fits) {
+    EXPECT_TRUE(node.logs("not enough disk space for a snapshot")) << node.output();
+    EXPECT_EQ(node.request(io::HttpMethod::kDelete, "/kv/large0")->status, 200);
+    ASSERT_TRUE(disk.resize("1g"));
+  }
+  // The first snapshot is taken halfway through the replay, and always fits.
+  constexpr const char* kTaken = "has taken a snapshot";
+  ASSERT_TRUE(node.logs(kTaken)) << node.output();
+  EXPECT_TRUE(node.logs(kTaken, node.output().find(kTaken) + 1)) << node.output();
+  EXPECT_FALSE(node.output().contains("No space left")) << node.output();
+  node.kill();
+}
+
+TEST(SmallVolume, GivesReserveToSnapshotAfterRestart) {
+  expect_restart_on_volume_of("20m", true);
+}
+
+TEST(SmallVolume, PostponesSnapshotThatDoesNotFitAfterRestart) {
+  expect_restart_on_volume_of("14m", false);
+}
+
 // The log's limits fit the volume at the start. Then most of the space is taken away, and one
 // check of the free space takes longer than filling the rest.
 void expect_space_back_from_log(int level) {
@@ -298,6 +339,8 @@ TEST_F(FullDisks, RefuseWritesAfterRestartUntilSpaceIsFreed) {
   }
   ASSERT_TRUE(cluster_.wait_until_ready());
   EXPECT_TRUE(eventually([&] { return cluster_[0].put("/kv/more", "1")->status == 507; }));
+  for (const auto& node : cluster_.nodes())
+    EXPECT_FALSE(node->output().contains("No space left")) << node->output();
   for (const auto& disk : disks_) ASSERT_TRUE(disk->resize("128m"));
   EXPECT_TRUE(eventually([&] { return cluster_[1].put("/kv/more", "1")->status == 200; }));
   EXPECT_TRUE(eventually([&] { return !cluster_[2].status()->at("short_of_disk"); }));

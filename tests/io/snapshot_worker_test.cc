@@ -27,6 +27,7 @@ class Place {
         worker(loop, files, kCluster,
                {.saved = [this](SnapshotSaved done) { saved.push_back(done.file); },
                 .not_saved = [this](const Error& error) { not_saved.push_back(error.message); },
+                .no_room = [this] { ++no_room_count; },
                 .written = [this](SnapshotWritten done) { written.push_back(done.received_bytes); },
                 .received = [this](SnapshotReceived done) { received = std::move(done); },
                 .chunk_read =
@@ -40,7 +41,8 @@ class Place {
                     [this](std::uint64_t bytes, const auto& work) {
                       announced_bytes += bytes;
                       work();
-                    }}) {}
+                    },
+                .fits = [this](std::uint64_t bytes) { return bytes <= free_bytes; }}) {}
 
   TemporaryDirectory directory;
   SnapshotFiles files;
@@ -49,6 +51,8 @@ class Place {
   std::vector<std::uint64_t> written;
   std::optional<SnapshotReceived> received;
   std::vector<raft::InstallSnapshot> chunks;
+  std::uint64_t free_bytes = UINT64_MAX;
+  int no_room_count = 0;
   int damaged_count = 0;
   int state_damaged_count = 0;
   std::uint64_t announced_bytes = 0;
@@ -128,6 +132,17 @@ TEST_F(SnapshotWorkerTest, SavesAgainAfterFailedSave) {
   std::filesystem::create_directory(path);
   EXPECT_EQ(save(10, 10).position, request_at(10).position);
   EXPECT_TRUE(leader_->failures.empty());
+}
+
+TEST_F(SnapshotWorkerTest, DoesNotBeginSnapshotThatDoesNotFit) {
+  SnapshotSave request = request_at(9);
+  request.store.apply(kv::Put{"key", Bytes::copy_of("value"), {}});
+  leader_->free_bytes = request.store.snapshot_bytes() - 1;
+  leader_->worker.save(std::move(request));
+  run_until([&] { return leader_->no_room_count > 0 || !leader_->saved.empty(); });
+  EXPECT_EQ(leader_->files.list(), std::vector<std::string>());
+  save(10, 0);
+  EXPECT_EQ(leader_->no_room_count, 1);
 }
 
 // The save begins only when the loop has run, after the check of the state.
