@@ -212,3 +212,10 @@ test('the player shows two leaders that both believe in their leases', async (co
   await page.keyboard.press('Home');
   await shows(page, '#actors .lease', '');
 });
+
+test('the player marks a lease also among many servers', async (context) => {
+  const lines = ['servers 9', 'elect n1', '1s get k by-lease', 'wait 100ms'];
+  const page = await openReport(context, lines);
+  await page.keyboard.press('End');
+  await page.locator('#actors .lease').waitFor({ state: 'visible' });
+});
