@@ -1,6 +1,6 @@
 """./dev bench bucket [MINUTES]: requests of idle agents, and a restore from far away.
 
-The target is the tests' small S3 in memory. MINUTES comes from the environment.
+The target is the tests' small S3 in memory. MINUTES and BENCH_LEVEL come from the environment.
 """
 
 import os
@@ -14,7 +14,7 @@ DELAY_S = 0.04
 
 
 class Bench(BucketCase):
-    level = 7
+    level = int(os.environ.get("BENCH_LEVEL") or 7)
 
     def test_restore(self):
         agent = self.start_agent(interval="10ms")
