@@ -39,6 +39,8 @@ class Scenario {
         {"snapshots at level 6", [&] { return load(240); }},
         {"elections at level 6", [&] { return elect(); }},
         {"interrupted install", [&] { return install("O_DSYNC raft.wal", true); }},
+        // A snapshot that is due just then may replace the whole log first, so there are two tries.
+        {"truncation", [&] { return truncate(); }},
         {"truncation", [&] { return truncate(); }},
         {"next dictionary", [&] { return replace_dictionary(); }},
         {"purge", [&] { return succeeds(io::HttpMethod::kPost, "/purge", "") && load(10); }},
