@@ -95,9 +95,9 @@ cmd_bench() {
       ;;
     bucket)
       [[ $* =~ ^bucket( [1-9][0-9]*)?$ ]] || fail "bench bucket takes only whole minutes, as in 80"
+      [[ -z ${BENCH_PROGRAMS:-} ]] || fail "bench bucket measures only build/: unset BENCH_PROGRAMS"
       install_missing python3
       build release "${targets[@]}"
-      [[ -z ${BENCH_PROGRAMS:-} ]] || fail "bench bucket measures only build/: unset BENCH_PROGRAMS"
       MINUTES=${2:-80} exec tests/backup/run.sh build bucket_bench.Bench
       ;;
     instructions) install_missing valgrind ;;
