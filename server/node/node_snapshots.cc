@@ -10,6 +10,9 @@ namespace {
 
 // Time until a snapshot that could not be saved is tried again.
 constexpr Duration kPause = 5s;
+// The same if the worker has found no room. has_room() may be true meanwhile, since it ignores
+// running writes.
+constexpr Duration kPauseForRoom = 500ms;
 
 }  // namespace
 
@@ -37,7 +40,7 @@ void NodeSnapshots::carry_out(Output& output) {
       handlers_.begun();
       worker_.save(std::move(*output.snapshot_save));
     } else {
-      wait_for_room();
+      wait_for_room(boottime_now());
     }
   }
   for (raft::SnapshotChunk& chunk : output.snapshot_chunks) worker_.read(std::move(chunk));
@@ -45,9 +48,9 @@ void NodeSnapshots::carry_out(Output& output) {
   if (output.snapshots_kept) worker_.keep(std::move(*output.snapshots_kept));
 }
 
-void NodeSnapshots::wait_for_room() {
+void NodeSnapshots::wait_for_room(Instant at_least_until) {
   postponed_ = {
-      .until = boottime_now(), .failed = false, .reason = "not enough disk space for a snapshot"};
+      .until = at_least_until, .failed = false, .reason = "not enough disk space for a snapshot"};
   log_.warn(postponed_->reason + "; will retry");
 }
 
@@ -70,7 +73,7 @@ io::SnapshotWorker::Handlers NodeSnapshots::worker_handlers() {
                 postponed_ = {
                     .until = boottime_now() + kPause, .failed = true, .reason = error.message};
               },
-          .no_room = [this] { wait_for_room(); },
+          .no_room = [this] { wait_for_room(boottime_now() + kPauseForRoom); },
           .written = give,
           .received = give,
           .chunk_read = [this](const raft::Message& message) { handlers_.send(message); },

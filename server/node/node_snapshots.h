@@ -85,7 +85,7 @@ class NodeSnapshots {
   io::SnapshotWorker::Handlers worker_handlers();
   // May be called on any thread.
   bool fits(std::uint64_t bytes, const io::DiskRoomFound& room) const;
-  void wait_for_room();
+  void wait_for_room(Instant at_least_until);
 
   const std::uint64_t disk_reserve_bytes_;
   const Replica& replica_;

@@ -339,12 +339,12 @@ TEST_F(FullDisks, RefuseWritesAfterRestartUntilSpaceIsFreed) {
   }
   ASSERT_TRUE(cluster_.wait_until_ready());
   EXPECT_TRUE(eventually([&] { return cluster_[0].put("/kv/more", "1")->status == 507; }));
-  for (const auto& node : cluster_.nodes())
-    EXPECT_FALSE(node->output().contains("No space left")) << node->output();
   for (const auto& disk : disks_) ASSERT_TRUE(disk->resize("128m"));
   EXPECT_TRUE(eventually([&] { return cluster_[1].put("/kv/more", "1")->status == 200; }));
   EXPECT_TRUE(eventually([&] { return !cluster_[2].status()->at("short_of_disk"); }));
   EXPECT_TRUE(cluster_.wait_until_equal());
+  for (const auto& node : cluster_.nodes())
+    EXPECT_FALSE(node->output().contains("No space left")) << node->output();
 }
 
 // One key is overwritten many times: its history fills the disks, though the key itself is small.

@@ -159,6 +159,29 @@ TEST_F(Reserve, WatchReportsChanges) {
   EXPECT_EQ(uv_loop_close(&loop), 0);
 }
 
+TEST_F(Reserve, WatchGivesSnapshotTheReserveButNotTheSpaceOfRunningWrites) {
+  uv_loop_t loop{};
+  uv_loop_init(&loop);
+  {
+    NextSnapshot next;
+    DiskWatch watch(
+        &loop, directory_.path(), kReserve,
+        {.next_snapshot = [&] { return next; }, .changed = [](const DiskRoomFound&) {}});
+    leave(kReserve);
+    next.bytes = kReserve;
+    watch.follow();
+    EXPECT_TRUE(kept());
+    const DiskRoomFound room = watch.make_room();
+    EXPECT_FALSE(kept());
+    EXPECT_TRUE(room.short_of_disk);
+    EXPECT_EQ(room.free_bytes, 2 * kReserve);
+    watch.write(kReserve, [&] { EXPECT_EQ(watch.make_room().free_bytes, kReserve); });
+    watch.close([] {});
+    uv_run(&loop, UV_RUN_DEFAULT);
+  }
+  EXPECT_EQ(uv_loop_close(&loop), 0);
+}
+
 TEST_F(Reserve, OfZeroBytesNeverReportsShortage) {
   DiskReserve reserve(directory_.path(), 0);
   leave(0);
