@@ -37,9 +37,10 @@ struct Thread {
 };
 
 // Returns whether a thread runs, waits for a core, or waits for the real disk.
-bool is_busy(int tasks, const std::string& thread) {
+bool is_busy(const std::string& thread_directory) {
   std::array<char, 64> start{};  // "ID (NAME) STATE ..."
-  const int file = ::openat(tasks, (thread + "/stat").c_str(), O_RDONLY | O_CLOEXEC);
+  // ThreadSanitizer does not see openat(), and would take the file for a socket that libuv closed.
+  const int file = ::open((thread_directory + "/stat").c_str(), O_RDONLY | O_CLOEXEC);
   if (file < 0) return false;
   const ssize_t size = ::read(file, start.data(), start.size() - 1);
   ::close(file);
@@ -54,12 +55,13 @@ std::vector<Thread> threads_of(const std::set<pid_t>& processes) {
   std::vector<Thread> threads;
   const pid_t own = ::gettid();
   for (const pid_t process : processes) {
-    DIR* const tasks = ::opendir(("/proc/" + std::to_string(process) + "/task").c_str());
+    const std::string directory = "/proc/" + std::to_string(process) + "/task/";
+    DIR* const tasks = ::opendir(directory.c_str());
     if (tasks == nullptr) continue;
     while (const dirent* task = ::readdir(tasks)) {
       const pid_t id = std::atoi(task->d_name);
       if (id == 0 || id == own) continue;
-      threads.push_back({process, id, is_busy(::dirfd(tasks), task->d_name)});
+      threads.push_back({process, id, is_busy(directory + task->d_name)});
     }
     ::closedir(tasks);
   }
