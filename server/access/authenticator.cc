@@ -56,7 +56,7 @@ Authenticator::Verdict Authenticator::judge(Attempt& attempt) {
   if ((node_ == nullptr && !withholds_rights_) || needs == Needs::kAnyone) return Caller();
   if (node_ == nullptr || !node_->rights_known()) return rights_unknown();
 
-  // Credentials then only add the series that need the right monitor.
+  // Credentials then only add the series that need the `monitor` permission.
   const bool open = needs == Needs::kMonitorUnlessEtcd && node_->settings().follows_etcd();
   attempt.strict = (node_->access().enabled() && !open) || needs == Needs::kRootEvenIfOff ||
                    needs == Needs::kUserEvenIfOff;

@@ -10,7 +10,7 @@
 namespace anchor::server {
 namespace {
 
-// A user with only the right `backup` cannot read /status, so errors name the targets.
+// A user with only the `backup` permission cannot read /status, so errors name the targets.
 std::string known_targets_text(const std::vector<std::string>& targets) {
   std::string list;
   for (const std::string& target : targets) list += (list.empty() ? "'" : ", '") + target + "'";

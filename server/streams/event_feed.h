@@ -38,7 +38,7 @@ class EventFeed {
     const std::string& take_event();
     // Returns whether a heartbeat is due, and clears that.
     bool take_heartbeat() { return std::exchange(heartbeat_due_, false); }
-    // The caller has lost the right `monitor`, and must get no more events.
+    // The caller has lost the `monitor` permission, and must get no more events.
     bool denied() const { return denied_; }
     // The stream should end when it has sent the remaining events.
     bool ended() const { return ended_; }

@@ -319,7 +319,7 @@ class BackupCase(unittest.TestCase):
         return sorted(path for path in paths if ".part-" not in path.name)
 
     def protect(self):
-        """Switches access control on. Returns the token of a user with the right `backup`."""
+        """Switches access control on. Returns a token that has the `backup` permission."""
         root = self.ctl("user", "add", "root", "--role", "root").out.strip()
         self.environment["ANCHOR_TOKEN"] = root
         self.ctl("role", "set", "saver", "--backup")
