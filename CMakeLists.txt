@@ -7,7 +7,7 @@ if(NOT CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
   return()
 endif()
 
-project(anchor VERSION 0.5.0 LANGUAGES C CXX)
+project(anchor VERSION 0.6.0 LANGUAGES C CXX)
 # An argument of a function may be empty.
 if(POLICY CMP0174)
   cmake_policy(SET CMP0174 NEW)

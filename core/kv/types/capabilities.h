@@ -5,7 +5,7 @@
 namespace anchor::kv {
 
 // The newest feature level that this version knows.
-inline constexpr std::uint64_t kFeatureLevel = 7;
+inline constexpr std::uint64_t kFeatureLevel = 8;
 
 // What a cluster may do only from some feature level on, because older servers cannot.
 enum class Capability : std::uint8_t {
@@ -48,6 +48,14 @@ enum class Capability : std::uint8_t {
   kEtcdRules,
   // If the table of logins is full, the user who holds the most loses one.
   kFairLogins,
+  // The write-ahead file tells a commit that was damaged later from one that was torn.
+  kStampedSectors,
+  // The consent to a plain peer port in a protected cluster is replicated.
+  kPeerPortConsent,
+  // One command adds or removes prefixes that compression excludes.
+  kPrefixChanges,
+  // One command drops the history, and leaves its limits as they are.
+  kDropHistory,
 };
 
 // Returns the first level with the capability. The result is frozen once a release has that level.
@@ -77,9 +85,14 @@ constexpr std::uint64_t level_of(Capability capability) {
     case Capability::kEtcdRules:
       return 6;
     case Capability::kFairLogins:
+      return 7;
+    case Capability::kStampedSectors:
+    case Capability::kPeerPortConsent:
+    case Capability::kPrefixChanges:
+    case Capability::kDropHistory:
       break;
   }
-  return 7;
+  return 8;
 }
 
 // The last level whose snapshots have only plain values.
