@@ -55,7 +55,7 @@ define_regular_parts() {
   part release 'cmd_release --test' '' 'build a release; install and run each of its files (R, C)'
   part 'helm-chart [DIRECTORY]' check_helm_chart '' \
     "the chart and the release's images on a real kubelet (R, K, B)"
-  for commit in b692051 1642853 1ac75ca; do
+  for commit in b692051 1642853 1ac75ca 904213af; do
     part "compat-$commit" "check_compat $commit" '' 'upgrade from this release (needs Debian 12)'
   done
   part dev-build 'cmd_build dev' '' 'compile the preset dev'

@@ -63,6 +63,7 @@ struct Standing {
       holdings @6 :EtcdHoldings;
       plan @7 :TakeoverPlan;  # may be absent
       room @11 :TakeoverRoom;  # may be absent
+      featureLevel @12 :UInt8 = 7;  # version 0.5.0 does not send it
     }
     member :group {
       clusterId @8 :UInt64;

@@ -59,6 +59,7 @@ std::optional<Object> if_named(Object object, const char* folder, const Listed& 
 }  // namespace
 
 Layout layout_at(std::uint64_t feature_level) {
+  if (kv::level_has(feature_level, kv::Capability::kPrefixChanges)) return Layout::kFourth;
   if (kv::level_has(feature_level, kv::Capability::kFairLogins)) return Layout::kThird;
   return kv::level_has(feature_level, kv::Capability::kCompression) ? Layout::kSecond
                                                                     : Layout::kFirst;

@@ -17,8 +17,9 @@ namespace anchor::cli::backup {
 
 // Each layout adds a folder for the snapshots and segments that readers of earlier layouts would
 // misread. Those readers refuse a backup that has this folder.
-enum class Layout : std::uint8_t { kFirst, kSecond, kThird };
-inline constexpr std::array kLayouts{Layout::kFirst, Layout::kSecond, Layout::kThird};
+enum class Layout : std::uint8_t { kFirst, kSecond, kThird, kFourth };
+inline constexpr std::array kLayouts{Layout::kFirst, Layout::kSecond, Layout::kThird,
+                                     Layout::kFourth};
 
 // Returns the layout for the data of a cluster at this level.
 Layout layout_at(std::uint64_t feature_level);

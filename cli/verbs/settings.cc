@@ -44,7 +44,9 @@ bool accepts_raise(const Json& changes, const Context& context) {
   const std::uint64_t level = number_in(changes, "feature_level");
   if (level <= kv::kLastPlainLevel) return true;
   const std::string releases =
-      kv::level_has(level, kv::Capability::kFairLogins) ? "0.4.0 and older" : "0.1.0";
+      kv::level_has(level, kv::Capability::kPrefixChanges) ? "0.5.0 and older"
+      : kv::level_has(level, kv::Capability::kFairLogins)  ? "0.4.0 and older"
+                                                           : "0.1.0";
   print_warning("backup agents of release " + releases + " cannot follow feature level " +
                     std::to_string(level) +
                     ", and stop storing writes: upgrade every 'anchorctl backup run' first, and "

@@ -66,6 +66,7 @@ struct StandingWriter {
     group.setAddress(wire::as_capnp(standing.self.address));
     group.setHttpAddress(wire::as_capnp(standing.self.http_address));
     write_holdings(group.initHoldings(), standing.holdings);
+    group.setFeatureLevel(static_cast<std::uint8_t>(standing.feature_level));
     if (standing.plan) write_plan(group.initPlan(), *standing.plan);
     if (standing.room) write_room(group.initRoom(), *standing.room);
   }
@@ -145,7 +146,8 @@ Result<Standing> read_etcd_standing(proto::Standing::Etcd::Reader from) {
                                .http_address = std::string(wire::as_text(from.getHttpAddress()))},
                       .holdings = read_holdings(from.getHoldings()),
                       .plan = *std::move(plan),
-                      .room = read_room_of(from)};
+                      .room = read_room_of(from),
+                      .feature_level = from.getFeatureLevel()};
 }
 
 Result<Standing> read_member_standing(proto::Standing::Member::Reader from) {

@@ -80,6 +80,8 @@ struct EtcdStanding {
   std::optional<TakeoverPlan> plan{};
   // Set if the newest database, which may be larger than this server's, must fit it.
   std::optional<DataRoom> room{};
+  // The newest feature level that the server knows. Version 0.5.0 does not report it.
+  std::uint64_t feature_level = 7;
 
   friend bool operator==(const EtcdStanding&, const EtcdStanding&) = default;
 };

@@ -685,7 +685,7 @@ constexpr auto kOptions = std::to_array<Option>({
      "30s"},
     {"feature-level", "N",
      "new clusters only: the highest feature level to start at; 1 lets every older version join",
-     set_feature_level, "7"},
+     set_feature_level, "8"},
     {"history-revisions", "N",
      "new clusters only: maximum number of past revisions to keep (default: 100000 to 600000, in "
      "proportion to --history-bytes); 'anchorctl settings' changes this and the other settings "

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "core/kv/types/capabilities.h"
 #include "server/process/system.h"
 #include "server/start/etcd_directory.h"
 #include "server/start/member_files.h"
@@ -73,10 +74,15 @@ void TakeoverPhase::step() {
   timer_.start(takeover_.deadline() - now);
 }
 
+Standing TakeoverPhase::standing() const {
+  EtcdStanding standing = takeover_.standing();
+  standing.feature_level = kv::kFeatureLevel;
+  return standing;
+}
+
 void TakeoverPhase::replied(const std::string& address, const Result<Standing>& reply) {
   const auto* voter = reply ? std::get_if<EtcdStanding>(&*reply) : nullptr;
-  // Only version 0.4.0 does not report the end of its log.
-  if (voter != nullptr && !voter->holdings.log_end) has_older_voter_ = true;
+  if (voter != nullptr) level_ = std::min(level_, voter->feature_level);
   carry_out(takeover_.replied(address, reply));
 }
 
@@ -118,9 +124,7 @@ void TakeoverPhase::finish(const Takeover::Create& outcome) {
   lock_directory();
   log().info("all voters have answered, and this member has the newest database");
   log_notes();
-  const std::uint64_t level =
-      has_older_voter_ ? io::kFirstTakeoverLevel
-                       : std::max(server().options.feature_level, io::kFirstTakeoverLevel);
+  const std::uint64_t level = std::max(level_, io::kFirstTakeoverLevel);
   opener_.open(
       [this, plan = outcome.plan, level] {
         return store_source(server().options, server().directory, std::move(data_), plan, level);

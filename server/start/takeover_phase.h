@@ -22,7 +22,7 @@ class TakeoverPhase final : public Phase {
   std::optional<Beginning> take_next() override;
   void close(std::function<void()> closed) override;
   Status status() const override;
-  Standing standing() const override { return takeover_.standing(); }
+  Standing standing() const override;
 
  private:
   // Returns what the server waits for.
@@ -42,7 +42,8 @@ class TakeoverPhase final : public Phase {
   const bool ignores_force_;
   const std::string shortage_;
   Takeover takeover_;
-  bool has_older_voter_ = false;
+  // The newest feature level that the options allow, and that all voters so far know.
+  std::uint64_t level_ = server().options.feature_level;
   bool over_ = false;
   bool must_join_ = false;
   std::optional<std::string> refusal_;

@@ -140,7 +140,7 @@ class Agents(BackupCase):
         self.assertEqual(agent.stop(), 0)
         last_before_gap = self.objects("log")[-1]
         port = self.servers[0].port
-        while ask(port, "GET", "/backup/log?from=20", level=7)[0] != 410:
+        while ask(port, "GET", "/backup/log?from=20", level=8)[0] != 410:
             self.put("filler", "x" * 40_000)
         agent.start()
         agent.says("the backup has a gap")
@@ -398,15 +398,21 @@ class Verification(BackupCase):
         zone = {"TZ": "Europe/Berln"}
         said = self.from_backup("export", "--rev", "9am", code=2, environment=zone).error
         self.assertIn("does not know the time zone", said)
-        (Path(self.url) / "0123456789abcdef/v4").mkdir(parents=True)
+        (Path(self.url) / "0123456789abcdef/v5").mkdir(parents=True)
         self.assertIn("later version", self.from_backup("backup", "list", code=10).error)
 
     def test_sample_of_layout_1_opens(self):
-        sample = Path(__file__).parent / "layout-1.tar.gz"
+        self.expect_sample_opens("layout-1.tar.gz", [None, "root"])
+
+    def test_sample_of_layout_3_opens(self):
+        self.expect_sample_opens("layout-3.tar.gz", ["root", "root"])
+
+    def expect_sample_opens(self, file, users):
+        sample = Path(__file__).parent / file
         subprocess.run(["tar", "--extract", "--file", sample, "-C", self.directory], check=True)
         for name, key in (("plain", []), ("encrypted", ["--key-file", self.path("sample.key")])):
             self.url, self.key_options = str(self.path(name)), key
             self.from_backup("backup", "verify")
             self.assertEqual(self.exported(), {"a": "3"})
             changes = self.json_from_backup("history", "b")["changes"]
-            self.assertEqual([change.get("user") for change in changes], [None, "root"])
+            self.assertEqual([change.get("user") for change in changes], users)

@@ -177,7 +177,7 @@ class RealS3(BackupCase):
         def stored_segments():
             folder = "/buckets/bucket/a%20b%2B%C3%A4/"
             cluster = json.loads(ask(ports["filer"], "GET", folder)[1])["Entries"][0]["FullPath"]
-            log = f"{folder}{cluster.split('/')[-1]}/v3/log/?limit=2000"
+            log = f"{folder}{cluster.split('/')[-1]}/v4/log/?limit=2000"
             return len(json.loads(ask(ports["filer"], "GET", log)[1])["Entries"] or [])
 
         self.let_the_log_expire(lambda: stored_segments() < 1000)

@@ -160,9 +160,9 @@ class Run {
   // Two thirds of the seeds test the newest formats. The others stay at level 1.
   void raise_feature_level(const cluster::Endpoint& server) {
     if (options_.seed % 3 == 0) return;
-    std::cout << "feature level 7" << std::endl;
+    std::cout << "feature level 8" << std::endl;
     const bool raised = cluster::eventually([&] {
-      const auto answer = cluster::HttpClient(server).put("/settings", R"({"feature_level": 7})");
+      const auto answer = cluster::HttpClient(server).put("/settings", R"({"feature_level": 8})");
       return answer && answer->status == 200;
     });
     if (!raised) violations_.push_back("the feature level cannot be raised");

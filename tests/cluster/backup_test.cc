@@ -113,7 +113,7 @@ TEST_F(BackupOfAServer, ContainsAllAcknowledgedWrites) {
   for (const std::string value : {"second", "third"}) {
     ASSERT_EQ(asked.put("/kv/a", value)->status, 200);
     const auto backup =
-        asked.request(HttpMethod::kGet, "/backup", {.header_lines = "Anchor-Feature-Level: 7\r\n"});
+        asked.request(HttpMethod::kGet, "/backup", {.header_lines = "Anchor-Feature-Level: 8\r\n"});
     ASSERT_TRUE(backup);
     ASSERT_EQ(backup->status, 200) << backup->body;
     EXPECT_EQ(backup->header("Content-Type"), "application/octet-stream");

@@ -45,7 +45,7 @@ TEST(DataFormat, ServerReadsAllDataOfEveryReleasedFormat) {
     EXPECT_EQ(without_new_fields(now, before), before);
     expect_lock_is_held(node.client(), sample.at("written"));
   }
-  EXPECT_GE(formats, 7);
+  EXPECT_GE(formats, 8);
 }
 
 }  // namespace

@@ -37,7 +37,7 @@ TEST(ClusterBootstrap, FirstWriteFindsNewestFeatureLevel) {
   Cluster cluster;
   ASSERT_TRUE(cluster.start({"--history-bytes", "1GiB"}));
   expect_ok(cluster.follower().client(), "POST /compact?revision=1");
-  EXPECT_EQ(settings_of(cluster[0]).at("feature_level"), 7);
+  EXPECT_EQ(settings_of(cluster[0]).at("feature_level"), 8);
   EXPECT_EQ(settings_of(cluster[0]).at("history_revisions"), 600'000);
 }
 

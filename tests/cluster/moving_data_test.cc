@@ -337,7 +337,7 @@ TEST_F(MovingData, ExportAndImportKeepWhatOnlyClientsOfEtcdWrite) {
   EXPECT_TRUE(run(third, into, keys).error.contains("anyone who reaches it can read"));
   third.start();
   ASSERT_TRUE(becomes_ready(third));
-  EXPECT_EQ(json(third, {"settings"}).at("feature_level"), 7);
+  EXPECT_EQ(json(third, {"settings"}).at("feature_level"), 8);
   EXPECT_TRUE(third.get("/kv/b")->body == large);
 }
 

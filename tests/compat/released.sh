@@ -7,7 +7,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 source .dev/progress.sh
 
-readonly last_release=904213af
+readonly last_release=085f5cad
 readonly first_release_with_backups=1ac75ca
 
 fail() {

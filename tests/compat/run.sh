@@ -13,10 +13,9 @@ run_tests() { ANCHOR_RELEASED=$program timeout --foreground --verbose 600 build/
 if [[ $("${program}ctl" --help 2>/dev/null) == *continuously* ]]; then
   run_tests
   suite=BesideFirstAgent
-  if [[ $("${program}ctl" --version) != 'anchorctl 0.1.0'* ]]; then
-    suite=BesideLaterAgent
-    ANCHOR_RELEASED=$program tests/compat/takeover.sh build
-  fi
+  version=$("${program}ctl" --version)
+  [[ $version == 'anchorctl 0.1.0'* ]] || suite=BesideLaterAgent
+  [[ $version != 'anchorctl 0.5.0'* ]] || ANCHOR_RELEASED=$program tests/compat/takeover.sh build
   RELEASED_ANCHORCTL=${program}ctl exec tests/backup/run.sh build released_agent.$suite
 fi
 run_tests --gtest_filter='-ReleasedAnchorctl.*'

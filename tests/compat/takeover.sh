@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Starts this version and the release at ANCHOR_RELEASED, which must be 0.4.0, together on
+# Starts this version and the release at ANCHOR_RELEASED, which must be 0.5.0, together on
 # directories that etcdctl has restored.
 #
 #   tests/compat/takeover.sh BUILD_DIRECTORY
@@ -35,6 +35,6 @@ ctl 1 snapshot save saved.db >>etcdctl.log
 expect_level "$(level)" anchor anchor
 expect_level 6 anchor anchor --feature-level 6
 # Each version is the source once.
-expect_level 6 anchor "$released"
-expect_level 6 "$released" anchor
+expect_level 7 anchor "$released"
+expect_level 7 "$released" anchor
 echo "takeovers beside the release passed"

@@ -69,7 +69,7 @@ upgrade_under_load() {
     upgrade $n
   done
   each await_writes
-  run 1 'anchorctl --timeout 60s settings feature_level=7'
+  run 1 'anchorctl --timeout 60s settings feature_level=8'
   each await_writes
   each stop_writer
   each has_acknowledged_writes

@@ -56,6 +56,8 @@ enum class Capability : std::uint8_t {
   kPrefixChanges,
   // One command drops the history, and leaves its limits as they are.
   kDropHistory,
+  // A user attaches a key to a lease only if it may write all keys of that lease.
+  kLeaseKeyRights,
 };
 
 // Returns the first level with the capability. The result is frozen once a release has that level.
@@ -90,6 +92,7 @@ constexpr std::uint64_t level_of(Capability capability) {
     case Capability::kPeerPortConsent:
     case Capability::kPrefixChanges:
     case Capability::kDropHistory:
+    case Capability::kLeaseKeyRights:
       break;
   }
   return 8;

@@ -30,7 +30,7 @@ inline std::string hex_of(std::string_view bytes) {
 // Returns the bytes of each released version that wrote others than this version does.
 inline std::vector<Bytes> released_bytes(const std::string& target, const std::string& name) {
   std::vector<Bytes> all;
-  for (const char* release : {"b692051-", "1642853-", "1ac75ca-", "904213af-"}) {
+  for (const char* release : {"b692051-", "1642853-", "1ac75ca-", "904213af-", "085f5cad-"}) {
     const std::filesystem::path path = golden_path(target, release + name);
     if (std::filesystem::exists(path)) all.push_back(Bytes::copy_of(file_text(path)));
   }

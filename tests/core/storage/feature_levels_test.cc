@@ -272,10 +272,14 @@ TEST(FeatureLevels, LevelSixHasRecordedCommandsResultsDigestAndSnapshot) {
   EXPECT_EQ(read.find("a7")->copy_of_value(), std::string(200, 'b'));
 }
 
+// The numbers and files of this test are those of the release 085f5cad (0.5.0).
 TEST(FeatureLevels, LevelSevenDiffersFromSixOnlyInItsNumberWhileLoginsHaveRoom) {
   Outcome outcome(7);
   for (const kv::Command& command : level_six_commands(outcome.store.revision()))
     outcome.apply(command);
+  EXPECT_EQ(outcome.effects, Outcome(5).effects + "+++++++++-+");
+  EXPECT_EQ(outcome.results_checksum, 0xa17b813dU);
+  EXPECT_EQ(outcome.store.digest(), 0xcff8bb6e1a52424dU);
   codec::expect_golden("snapshot", "level_7", file_of(meta_at(9, 2), outcome.store));
   codec::expect_golden("snapshot", "level_6", file_of(meta_at(9, 2), outcome.store.lowered_to(6)));
 }

@@ -27,7 +27,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: agent
-          image: anchor:0.5.0
+          image: anchor:0.6.0
           command: [anchorctl]
           args:
             - backup

@@ -28,7 +28,7 @@ spec:
               type: RuntimeDefault
           containers:
             - name: verify
-              image: anchor:0.5.0
+              image: anchor:0.6.0
               command: [anchorctl]
               args:
                 - backup

@@ -50,7 +50,7 @@ spec:
                     app.kubernetes.io/name: anchor
       containers:
         - name: anchor
-          image: anchor:0.5.0
+          image: anchor:0.6.0
           command: [anchor]
           args:
             - --id=$(POD_NAME)
