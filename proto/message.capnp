@@ -149,6 +149,7 @@ struct Message {
       rests @92 :Bool;
       unreached @93 :UInt32;
       unixTimeUs @94 :UInt64;
+      blockedForUs @95 :UInt32;
     }
   }
 }

@@ -147,6 +147,7 @@ struct Writer {
     to.setRests(pong.fitness.rests);
     to.setUnreached(pong.fitness.unreached);
     to.setUnixTimeUs(to_us(pong.unix_time));
+    to.setBlockedForUs(static_cast<std::uint32_t>(to_us(pong.blocked_for)));
   }
   void operator()(const raft::ReadIndexRequest& request) {
     auto to = builder.initReadIndexRequest();
@@ -375,7 +376,8 @@ raft::Pong read_pong(Body::Pong::Reader from) {
                       .distance = duration_of(from.getDistanceUs()),
                       .rests = from.getRests(),
                       .unreached = from.getUnreached()},
-          .unix_time = duration_of(from.getUnixTimeUs())};
+          .unix_time = duration_of(from.getUnixTimeUs()),
+          .blocked_for = duration_of(from.getBlockedForUs())};
 }
 
 Result<raft::MessageBody> read_body(Body::Reader body, const Bytes& buffer) {

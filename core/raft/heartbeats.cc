@@ -9,12 +9,6 @@
 namespace anchor::raft {
 namespace {
 
-// Such a message need not wait for the hard state, so a slow disk does not look like a cut link.
-void send_without_term(State& state, const Peer& to, MessageBody body) {
-  state.output.messages.push_back(
-      {.from = state.self, .from_boot = state.boot, .to = to, .term = {}, .body = std::move(body)});
-}
-
 // Only a voter's regular pings count when they are not answered. Others just ask for the time.
 void ping_voters(State& state, bool is_regular) {
   if (state.removed || state.trust.replaced()) return;
@@ -22,7 +16,7 @@ void ping_voters(State& state, bool is_regular) {
   for (const Member& member : configuration.members) {
     if (member.id == state.self.id || !configuration.is_voter(member.id)) continue;
     if (is_regular && state.is_voter()) state.measurements.note_ping(member.id);
-    send_without_term(state, member.peer(), Ping{state.now});
+    state.send_without_term(member.peer(), Ping{state.now});
   }
 }
 
@@ -79,6 +73,7 @@ bool ping_if_due(State& state) {
   Random jitter(static_cast<std::uint64_t>(state.now.time_since_epoch().count()));
   state.measurements.note_pings(state.now, jitter.between(interval * 3 / 4, interval * 5 / 4));
   state.measurements.keep_only(state.configuration());
+  state.blocked_paths.keep_only(state.configuration());
   ping_voters(state, true);
   return true;
 }
@@ -87,13 +82,17 @@ void handle_ping(State& state, const Message& message, const Ping& ping) {
   if (!state.configuration().has(message.from)) return;
   const auto offset = state.wall_clocks.own();
   const Duration unix_time = offset ? *offset + state.now.time_since_epoch() : Duration();
-  send_without_term(state, message.from,
-                    Pong{ping.sent, own_fitness(state), std::max(unix_time, Duration())});
+  state.blocked_paths.heard(message.from.id, state.now);
+  state.send_without_term(message.from,
+                          Pong{ping.sent, own_fitness(state), std::max(unix_time, Duration()),
+                               state.blocked_paths.own_finding(message.from.id, state.now)});
 }
 
 void handle_pong(State& state, const Role& role, const Message& message, const Pong& pong) {
   if (!state.configuration().has(message.from)) return;
   state.wall_clocks.add(message.from.id, pong.unix_time, pong.echo, state.now);
+  state.blocked_paths.heard(message.from.id, state.now);
+  state.blocked_paths.told(message.from.id, pong.blocked_for, state.now);
   if (!state.is_voter()) return;
   // Of the answers that a pause has held up, only the first counts. A leader measures with rounds.
   const Measurements::Link* link = state.measurements.link(message.from.id);
@@ -107,13 +106,17 @@ void handle_pong(State& state, const Role& role, const Message& message, const P
 
 Fitness own_fitness(const State& state) {
   const Measurements& measured = state.measurements;
+  const auto is_blocked = [&](const ServerId& id) {
+    return state.blocked_paths.is_blocked(id, state.now);
+  };
   const Duration distance = quorum_delay(state, [&](const ServerId& id) {
     if (id == state.self.id) return Duration();
-    const bool answers = measured.fitness(id, state.now) != nullptr;
+    const bool answers = measured.fitness(id, state.now) != nullptr && !is_blocked(id);
     return answers ? measured.link(id)->round_trip.peak(state.now) : Fitness::kLongest;
   });
   const auto unreached = std::ranges::count_if(
-      state.configuration().voters, [&](const ServerId& id) { return measured.is_silent(id); });
+      state.configuration().voters,
+      [&](const ServerId& id) { return measured.is_silent(id) || is_blocked(id); });
   return {.priority = state.options.leader_priority,
           .lag = std::min(measured.lag(), Fitness::kLongest),
           .sync_time = state.writes.sync_time().peak(state.now),

@@ -35,7 +35,10 @@ const Progress* best_of(const State& state, const Leader& leader, const Qualifie
     const Fitness* said = fitness_of(state, progress);
     const Fitness fitness =
         said != nullptr ? *said : Fitness{.unreached = own_fitness(state).unreached};
-    return std::tuple(is_fit(state, progress, fitness), -std::int64_t{fitness.unreached},
+    // Writes wait while the successor catches up, so one that is still being sent old entries is
+    // the last choice.
+    const bool keeps_up = progress.next > state.commit_index;
+    return std::tuple(keeps_up, is_fit(state, progress, fitness), -std::int64_t{fitness.unreached},
                       fitness.priority, -(fitness.distance / kSameDistance), progress.match);
   };
   const Progress* best = nullptr;

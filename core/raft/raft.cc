@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/raft/blockage.h"
 #include "core/raft/election.h"
 #include "core/raft/heartbeats.h"
 #include "core/raft/leader_lease.h"
@@ -296,7 +297,9 @@ void Raft::expire_deadlines() {
     follower->leader.reset();
     state_.timeout = measured_timeout(state_);
     follower->election_deadline = campaign_due(state_, state_.random_election_timeout());
-    if (state_.removed || disk_delays_campaign(state_, *follower)) return;
+    if (state_.removed || disk_delays_campaign(state_, *follower) ||
+        blockage_delays_campaign(state_, *follower))
+      return;
     if (state_.may_campaign()) return start_pre_vote(state_, role_, silence);
     for (const Member& member : state_.configuration().members) {
       if (member.id != state_.self.id) state_.send(member.peer(), MembershipQuery{});
@@ -314,11 +317,14 @@ void Raft::expire_leader(Leader& leader) {
   if (state_.now >= quorum_lost(state_, leader)) {
     const Duration silence = state_.now - quorum_heard(state_, leader);
     return become_follower(state_, role_, state_.term(), std::nullopt,
-                           silence >= state_.options.election_timeout
-                               ? "no quorum heard for " + milliseconds(silence)
-                               : "a quorum answers heartbeats, but no entries get through");
+                           "no quorum heard for " + milliseconds(silence));
   }
   if (state_.now < leader.heartbeat_due) return;
+  notice_stuck_followers(state_, leader);
+  if (yields_to_blockage(state_, leader)) {
+    return become_follower(state_, role_, state_.term(), std::nullopt,
+                           "a quorum answers heartbeats, but large messages do not get through");
+  }
   leader.heartbeat_due = state_.now + state_.options.heartbeat_interval;
   measure_followers(state_, leader);
   const Round before = leader.round;

@@ -47,12 +47,17 @@ class Raft {
   bool accepts(const Message& message) const;
   // Sends a message for the layer above, once this server's term and vote are durable.
   void send(const Peer& to, MessageBody body) { state_.send(to, std::move(body)); }
+  // Sends the answer to a forwarded request. It does not wait for the disk, since a leader that
+  // has stepped down because its disk stalls must still turn requests back.
+  void reply(const Peer& to, ForwardReply reply) { state_.send_without_term(to, std::move(reply)); }
 
   // Records that batch `id` and all before it are durable. Requires: `id` was handed out, and calls
   // come in the order of the ids.
   void persisted(WriteId id);
   // Call when the connection to the peer was lost: messages in flight may not have arrived.
   void peer_unreachable(const ServerId& peer);
+  // Call when a connection to or from the peer was given up because no data got through.
+  void peer_timed_out(const ServerId& peer) { state_.blocked_paths.timed_out(peer, state_.now); }
 
   // Appends a command to the log of this leader and returns its position. The command is committed
   // once an entry with this index and this term is committed.

@@ -269,8 +269,6 @@ Instant quorum_heard(const State& state, const Leader& leader) {
 }
 
 Instant quorum_lost(const State& state, const Leader& leader) {
-  // The follower's answers may also wait behind the requests that it forwards.
-  constexpr Duration kStuck = 10s;
   // While a voter is down, one lost packet may silence the quorum until TCP has sent it again.
   constexpr Duration kResending = 200ms;
   const auto is_down = [&](const auto& follower) {
@@ -284,9 +282,7 @@ Instant quorum_lost(const State& state, const Leader& leader) {
     const Progress& progress = leader.followers.at(id);
     const Duration wait = progress.timeout + (progress.boot == Boot() ? leader.grace : Duration()) +
                           (is_patient ? kResending : Duration());
-    if (progress.data_heard == progress.last_heard) return progress.last_heard + wait;
-    return std::min(progress.last_heard + wait,
-                    progress.data_heard + wait + kStuck + wait_for_data(state, progress));
+    return progress.last_heard + wait;
   });
 }
 

@@ -39,8 +39,7 @@ void replicate(State& state, Leader& leader);
 
 // Returns the time of the leader's last contact with a quorum, counting itself.
 Instant quorum_heard(const State& state, const Leader& leader);
-// Returns when the leader steps down unless more answers arrive: no quorum has been heard within
-// its timeouts, or the connections for entries to a quorum are stuck.
+// Returns when the leader steps down, unless it hears a quorum before then.
 Instant quorum_lost(const State& state, const Leader& leader);
 // Returns when the leader must act next if no message arrives.
 Instant leader_deadline(const State& state, const Leader& leader);

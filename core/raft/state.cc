@@ -90,6 +90,11 @@ void State::send(const Peer& to, MessageBody body, WriteId after) {
   }
 }
 
+void State::send_without_term(const Peer& to, MessageBody body) {
+  output.messages.push_back(
+      {.from = self, .from_boot = boot, .to = to, .term = {}, .body = std::move(body)});
+}
+
 void State::commit(Index index) {
   if (index <= commit_index) return;
   ANCHOR_ASSERT(index <= log.last().index);

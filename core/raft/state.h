@@ -19,6 +19,7 @@
 #include "core/raft/types/raft_types.h"
 #include "core/raft/types/read_requests.h"
 #include "core/raft/types/step.h"
+#include "core/raft/upkeep/blocked_paths.h"
 #include "core/raft/upkeep/disk_writes.h"
 #include "core/raft/upkeep/kept_snapshots.h"
 #include "core/raft/upkeep/measurements.h"
@@ -43,8 +44,7 @@ struct Promise {
 struct Rest {
   // Returns the length of a rest that begins now.
   Duration next(Instant now) const {
-    constexpr Duration kLongest = std::chrono::days(30);
-    return now - until > memory ? first : std::clamp(2 * last, first, kLongest);
+    return now - until > memory ? first : std::clamp(2 * last, first, longest);
   }
   // Has no effect during a rest.
   void begin(Instant now) {
@@ -54,6 +54,7 @@ struct Rest {
   }
 
   Duration first = std::chrono::minutes(10);
+  Duration longest = std::chrono::days(30);
   Duration memory = std::chrono::days(1);
   Instant until{};
   Duration last{};
@@ -99,6 +100,10 @@ struct State {
   std::optional<Instant> deposed{};
   // The servers to which this one has tried to move its leadership of its own accord.
   std::map<ServerId, Rest> tried_successors;
+  // For paths that drop large messages (blockage.h). A leader does not step down for them again
+  // during `replacements`.
+  BlockedPaths blocked_paths;
+  Rest replacements{.first = 10s, .longest = std::chrono::minutes(5), .memory = 60s};
 
   // For faults that the paper excludes. Without such faults, these decide nothing.
   Mending mending;
@@ -138,6 +143,9 @@ struct State {
 
   // Sends the message as soon as the hard state and the batch `after` are durable.
   void send(const Peer& to, MessageBody body, WriteId after = {});
+  // Sends a message whose receiver ignores the term. It need not wait for the hard state, so it
+  // also leaves while the disk is stalled.
+  void send_without_term(const Peer& to, MessageBody body);
   // Commits up to `index`. Has no effect if that is committed already.
   void commit(Index index);
 

@@ -218,6 +218,11 @@ void Replica::take(const ClusterReplaced& /*input*/) {
   update_trust(served);
 }
 
+void Replica::take(const Stopping& /*input*/) {
+  state_.stopping = true;
+  state_.raft.store_commit_index();
+}
+
 void Replica::take(const SnapshotSaved& input) {
   snapshots_.saved(state_.now);
   state_.raft.snapshot_saved(input.file);

@@ -82,6 +82,7 @@ class Replica {
   void take(const ClientGone& input) { requests_.client_gone(state_, input); }
   void take(const Persisted& input) { state_.raft.persisted(input.id); }
   void take(const PeerUnreachable& input);
+  void take(const PeerTimedOut& input) { state_.raft.peer_timed_out(input.peer); }
   void take(const PeerConnected& input) { state_.raft.connected(input.start); }
   void take(const PeerDisconnected& input) { state_.raft.disconnected(input.start); }
   void take(const RefusedAsOutdated& /*input*/) { state_.raft.refused_as_outdated(); }
@@ -95,7 +96,7 @@ class Replica {
     state_.raft.set_wall_clock(input.since_epoch - state_.now.time_since_epoch());
   }
   void take(const EntriesRead& input) { state_.raft.entries_read(input.read, input.entries); }
-  void take(const Stopping& /*input*/) { state_.raft.store_commit_index(); }
+  void take(const Stopping& input);
   void take(const SnapshotAsked& /*input*/) { snapshots_.request(); }
   void take(const PurgeAsked& input) {
     if (serves()) state_.raft.purge(std::min(input.last, state_.applied_index));

@@ -96,6 +96,11 @@ struct PeerUnreachable {
   raft::ServerId peer;
 };
 
+// A connection to or from the peer was given up, because this server's data did not get through.
+struct PeerTimedOut {
+  raft::ServerId peer;
+};
+
 // The connection of another member's process was accepted, or has ended.
 struct PeerConnected {
   raft::ServerStart start;
@@ -151,7 +156,8 @@ struct PeerDamaged {
   bool certainly = true;  // false: it only doubts its last commit
 };
 
-// The process is about to stop. This step also stores data that would otherwise be stored later.
+// The process is stopping, and refuses its clients' requests from now on. Send it again for the
+// last step, which then also stores data that would otherwise be stored later.
 struct Stopping {};
 
 // An operator requests a snapshot of the current state. If a snapshot is being saved, the requested
@@ -198,7 +204,7 @@ using Input =
                  PeerDisconnected, RefusedAsOutdated, DiskRoom, MemoryRoom, EntriesRead, Stopping,
                  SnapshotAsked, PurgeAsked, TrimAsked, ShrinkAsked, SnapshotSaved, SnapshotWritten,
                  SnapshotReceived, ClusterReplaced, SnapshotRetry, raft::DiskDamage, PeerDamaged,
-                 WallClock, CompressionJobDone, SmallestMemory>;
+                 WallClock, CompressionJobDone, SmallestMemory, PeerTimedOut>;
 
 // --- Output -----------------------------------------------------------------------------------
 

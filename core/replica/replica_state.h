@@ -91,7 +91,7 @@ struct ReplicaState {
   bool serves() const { return raft.state().trusts_state(); }
   // Returns whether this server, as leader, would accept writes. While it would not, sessions and
   // leases must not expire, because clients cannot renew them.
-  bool accepts_writes() const { return !raft.transferring() && serves(); }
+  bool accepts_writes() const { return !stopping && !raft.transferring() && serves(); }
   // Proposes a command of the leader itself. Returns whether it is in the log now.
   bool propose(const kv::Command& command) {
     return append(kv::encode_command(command, Caller::server())).has_value();
@@ -140,6 +140,8 @@ struct ReplicaState {
   SmallestMemory smallest_memory{};
   // Whether the entry after that one is being applied in slices (SlicedCommands).
   bool applies_slices = false;
+  // Whether the process is stopping, and so refuses its own clients.
+  bool stopping = false;
   kv::StoreDisposal unused_stores;
   // The leader as of the last LeaderContact::update().
   std::optional<raft::KnownLeader> leader;

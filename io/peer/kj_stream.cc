@@ -134,8 +134,7 @@ void KjStream::start_reading() {
         static_cast<UvSocket*>(handle->data)->stream->received(size_or_error, *buffer);
       });
   if (error != 0) {
-    broken_by_socket_ = true;
-    return break_off(disconnected(uv_strerror(error)));
+    return socket_failed(error);
   }
   reading_ = true;
 }
@@ -169,8 +168,7 @@ void KjStream::received(ssize_t size_or_error, const uv_buf_t& where) {
     return;
   }
   if (size_or_error < 0) {
-    broken_by_socket_ = true;
-    return break_off(disconnected(uv_strerror(static_cast<int>(size_or_error))));
+    return socket_failed(static_cast<int>(size_or_error));
   }
   const auto size = static_cast<std::size_t>(size_or_error);
   if (size > input_limit_bytes_) return break_off(disconnected("received more bytes than allowed"));
@@ -240,8 +238,7 @@ void KjStream::flush() {
     uv_buf_t buffer = uv_buf_init(output_.data(), static_cast<unsigned>(output_.size()));
     const int written = uv_try_write(as_uv_stream(socket_->tcp), &buffer, 1);
     if (written < 0 && written != UV_EAGAIN) {
-      broken_by_socket_ = true;
-      return break_off(disconnected(uv_strerror(written)));
+      return socket_failed(written);
     }
     write_rest(written < 0 ? 0 : static_cast<std::size_t>(written));
   }
@@ -267,18 +264,21 @@ void KjStream::write_rest(std::size_t written_bytes) {
                              });
   if (error != 0) {
     writing.clear();
-    broken_by_socket_ = true;
-    break_off(disconnected(uv_strerror(error)));
+    socket_failed(error);
   }
 }
 
 void KjStream::write_done(int status) {
   if (status != 0) {
-    broken_by_socket_ = true;
-    return break_off(disconnected(uv_strerror(status)));
+    return socket_failed(status);
   }
   if (!output_.empty() || (tls_ && !tls_->output().empty())) mark_dirty();
   output_progressed();
+}
+
+void KjStream::socket_failed(int error) {
+  if (socket_error_ == 0) socket_error_ = error;
+  break_off(disconnected(uv_strerror(error)));
 }
 
 void KjStream::output_progressed() {

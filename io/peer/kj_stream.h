@@ -82,7 +82,9 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
   void limit_input(std::size_t bytes) { input_limit_bytes_ = bytes; }
   void lift_input_limit() { input_limit_bytes_ = kNoLimit; }
   // Returns whether the other side closed or broke the connection.
-  bool ended_by_peer() const { return input_ended_ || broken_by_socket_; }
+  bool ended_by_peer() const { return input_ended_ || socket_error_ != 0; }
+  // Returns whether the kernel has given the connection up, because its data did not get through.
+  bool timed_out() const { return socket_error_ == UV_ETIMEDOUT; }
   // From now on, a write of fewer than `bytes` leaves only with a later, larger one.
   void hold_writes_below(std::size_t bytes) { least_write_bytes_ = bytes; }
   // Discards the output that is not written yet, and all later output.
@@ -121,6 +123,7 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
   void write_rest(std::size_t written_bytes);
   void write_done(int status);
   void shut_down_if_flushed();
+  void socket_failed(int error);
   void output_progressed();
   void break_off(kj::Exception&& reason);
 
@@ -154,7 +157,7 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
   bool shut_down_wanted_ = false;
 
   kj::Maybe<kj::Exception> broken_;
-  bool broken_by_socket_ = false;
+  int socket_error_ = 0;  // the first one, as a code of libuv
   kj::Own<kj::PromiseFulfiller<void>> disconnected_;
   kj::ForkedPromise<void> when_disconnected_;
 };

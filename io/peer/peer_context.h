@@ -112,6 +112,8 @@ class PeerTransportHandler {
   virtual void on_connect_failed(const raft::ServerId& peer, const Error& error) = 0;
   // An outgoing connection broke after messages were sent over it: they may be lost.
   virtual void on_peer_unreachable(const raft::ServerId& peer) = 0;
+  // A connection to or from the peer was given up, because this server's data did not get through.
+  virtual void on_timed_out(const raft::ServerId& /*peer*/) {}
   // Returns why messages from this server are refused; nullopt if they are accepted. The server
   // meant to reach `receiver`.
   virtual std::optional<PeerRefusal> refuse(const PeerHello& hello,

@@ -31,7 +31,9 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
     until_broken_ = pair.promise.exclusiveJoin(gate_.when_disconnected());
   }
   ~Connection() noexcept(false) {
-    if (link_.connection_ == this) link_.connection_ = nullptr;
+    if (link_.connection_ != this) return;
+    link_.connection_ = nullptr;
+    link_.timed_out_ = gate_.stream().timed_out();
   }
 
   // Returns whether the expected server has answered and accepts us.
@@ -307,6 +309,7 @@ void PeerLink::disconnected() {
   queue_.clear();
   queued_bytes_ = 0;
   if (for_heartbeats_ && for_heartbeats_->connected()) for_heartbeats_->connection_->give_up();
+  if (std::exchange(timed_out_, false) && reports()) context_.handler.on_timed_out(peer_);
   if (std::exchange(sent_something_, false) && reports())
     context_.handler.on_peer_unreachable(peer_);
 }

@@ -82,6 +82,7 @@ class PeerLink final : private Flushable {
   Connection* connection_ = nullptr;  // null while there is no connection
   bool was_connected_ = false;        // in the current attempt
   bool sent_something_ = false;       // over the current connection
+  bool timed_out_ = false;            // the connection that has just ended
   DurationHistogram round_trips_;
   Duration backoff_;
   kj::Own<kj::PromiseFulfiller<void>> end_backoff_;  // null before the first

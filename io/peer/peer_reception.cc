@@ -283,6 +283,7 @@ void PeerReception::end() {
   std::erase(context_.receptions, this);
   if (sender_ && !for_heartbeats_) {
     end_other_connections(sender_->peer.id, true);
+    if (!context_.closing && stream_->timed_out()) context_.handler.on_timed_out(sender_->peer.id);
     if (!context_.closing) context_.handler.on_disconnected(*sender_);
   }
   end_->fulfill();

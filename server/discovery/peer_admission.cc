@@ -112,6 +112,10 @@ void PeerAdmission::on_connect_failed(const raft::ServerId& peer, const Error& e
   peer_failures_.failed(peer.name(), error, now());
 }
 
+void PeerAdmission::on_timed_out(const raft::ServerId& peer) {
+  if (node_ != nullptr) node_->take(PeerTimedOut{peer});
+}
+
 void PeerAdmission::on_peer_unreachable(const raft::ServerId& peer) {
   peer_failures_.lost(peer.name(), "lost the connection to " + peer.name(), now());
   if (node_ != nullptr) node_->take(PeerUnreachable{peer});

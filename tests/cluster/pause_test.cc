@@ -91,11 +91,9 @@ TEST(StalledDisk, MakesLeaderHandOver) {
   const Node& other = *cluster.others(stalled)[0];
   EXPECT_TRUE(eventually([&] {
     const auto answer = other.put("/kv/a", "x");
-    const bool handed_over = cluster.leader().id() != stalled.id();
-    // Once it has stepped down, the old leader cannot refuse a write until its disk has the term.
-    EXPECT_TRUE(answer && (answer->status == 200 || (handed_over && answer->status == 504)))
+    EXPECT_TRUE(answer && answer->status == 200)
         << (answer ? answer->body : answer.error().message);
-    return handed_over;
+    return cluster.leader().id() != stalled.id();
   }));
   EXPECT_EQ(other.put("/kv/a", "y")->status, 200);
   stalled.disk().delay_syncs(0s);

@@ -173,11 +173,11 @@ struct Fitness {
   // How late its timers usually are.
   Duration lag{};
   Duration sync_time{};
-  // Its round trip to the nearest quorum; kLongest if no quorum answers it.
+  // Its round trip to the nearest quorum; kLongest if no quorum answers it over open paths.
   Duration distance{};
   // It has handed leadership over, and does not want it back yet.
   bool rests = false;
-  // The number of voters that do not answer its pings.
+  // The number of voters that do not answer its pings, or whose paths are blocked.
   std::uint32_t unreached = 0;
 
   friend bool operator==(const Fitness&, const Fitness&) = default;
@@ -187,6 +187,8 @@ struct Pong {
   Instant echo{};  // Ping::sent
   Fitness fitness{};
   Duration unix_time{};  // by the sender's own wall clock; zero if unknown
+  // How much longer the sender takes its path to the receiver for blocked (blocked_paths.h).
+  Duration blocked_for{};
 
   friend bool operator==(const Pong&, const Pong&) = default;
 };

@@ -211,7 +211,7 @@ void reply_to_forward(ReplicaState& replica, const ForwardedFrom& origin,
   } else {
     reply.outcome = raft::ForwardOutcome::kUnknown;
   }
-  replica.raft.send(origin.peer, std::move(reply));
+  replica.raft.reply(origin.peer, std::move(reply));
 }
 
 bool TakenSequences::take(std::uint64_t sequence) {

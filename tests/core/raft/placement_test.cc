@@ -53,6 +53,17 @@ TEST(Placement, LeaderStaysAmongEquals) {
   EXPECT_FALSE(successor_within(leader, 60s, {}));
 }
 
+TEST(Placement, SuccessorThatKeepsUpOutranksPriority) {
+  Server leader = make_pinging_leader();
+  leader.hear(2, Term(), Pong{.fitness = {.priority = 1}});
+  ASSERT_EQ(best_successor(leader.raft().state(), std::get<Leader>(leader.raft().role()))->peer,
+            peer_of(2));
+  // The window of the second server fills, so that committed entries wait to be sent to it.
+  for (int i = 0; i < 20; ++i) ASSERT_TRUE(leader.propose());
+  acknowledge_all(leader, {3});
+  EXPECT_EQ(leader.transfer(), id_of(3));
+}
+
 TEST(Placement, PriorityOutranksDistance) {
   Server leader = make_pinging_leader();
   const Conditions conditions{{.priority = 1}, {.priority = 2, .distance = 200ms}};

@@ -130,6 +130,7 @@ void randomise(Pong& pong) {
   Fitness& fitness = pong.fitness;
   randomise_all(pong.echo, pong.unix_time, fitness.lag, fitness.sync_time, fitness.distance,
                 fitness.rests);
+  pong.blocked_for = Duration(draw_below(UINT32_MAX));
   fitness.unreached = static_cast<std::uint32_t>(draw_below(4));
   fitness.priority = static_cast<std::uint32_t>(draw_below(UINT32_MAX));
 }

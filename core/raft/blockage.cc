@@ -1,0 +1,73 @@
+#include "core/raft/blockage.h"
+
+#include <algorithm>
+
+#include "core/raft/types/configuration.h"
+#include "core/raft/waits.h"
+
+namespace anchor::raft {
+namespace {
+
+// Returns whether blocked paths keep this server from a quorum of the voters that answer it.
+template <typename Answers>
+bool is_blocked_from_quorum(const State& state, const Answers& answers) {
+  const auto is_blocked = [&](const ServerId& id) {
+    return state.blocked_paths.is_blocked(id, state.now);
+  };
+  const auto is_open = [&](const ServerId& id) {
+    return id == state.self.id || (!is_blocked(id) && answers(id));
+  };
+  const Configuration& configuration = state.configuration();
+  const auto is_blocked_voter = [&](const Member& member) {
+    return is_blocked(member.id) && configuration.is_voter(member.id);
+  };
+  return std::ranges::any_of(configuration.members, is_blocked_voter) &&
+         !is_quorum(configuration, is_open);
+}
+
+// Returns whether the follower says that it has open paths to a quorum. A follower that answers no
+// pings, but heartbeats, may have them too.
+bool could_lead(const State& state, const Progress& progress) {
+  if (!state.configuration().is_voter(progress.peer.id) || progress.being_repaired) return false;
+  const Fitness* fitness = state.measurements.fitness(progress.peer.id, state.now);
+  return fitness != nullptr ? fitness->distance < Fitness::kLongest : progress.answers(state.now);
+}
+
+}  // namespace
+
+void notice_stuck_followers(State& state, const Leader& leader) {
+  // The follower's answers may also wait behind the requests that it forwards.
+  constexpr Duration kStuck = 10s;
+  for (const auto& [id, progress] : leader.followers) {
+    const Duration allowed = progress.timeout + kStuck + wait_for_data(state, progress);
+    if (progress.answers(state.now) && progress.last_heard - progress.data_heard >= allowed)
+      state.blocked_paths.found(id, state.now);
+  }
+}
+
+bool yields_to_blockage(State& state, const Leader& leader) {
+  // After the paths are repaired, their findings end at different times. A follower then looks
+  // better than this leader for a moment, so only a fresh finding counts.
+  constexpr Duration kFresh = 3s;
+  const auto is_fresh = [&](const auto& each) {
+    return state.blocked_paths.is_blocked(each.first, state.now, kFresh);
+  };
+  const auto answers = [&](const ServerId& id) { return leader.follower(id)->answers(state.now); };
+  const auto is_better = [&](const auto& each) { return could_lead(state, each.second); };
+  if (state.now < state.replacements.until || std::ranges::none_of(leader.followers, is_fresh) ||
+      !is_blocked_from_quorum(state, answers) || std::ranges::none_of(leader.followers, is_better))
+    return false;
+  state.replacements.begin(state.now);
+  // Otherwise its priority would bring this server back when the findings have ended.
+  state.rest.begin(state.now);
+  return true;
+}
+
+bool blockage_delays_campaign(const State& state, const Follower& follower) {
+  // Time for the others to notice, and for a few elections.
+  const Duration delay = 8 * state.timeout + 2 * wait_for_votes(state);
+  const auto answers = [&](const ServerId& id) { return !state.measurements.is_silent(id); };
+  return state.now - follower.heard < delay && is_blocked_from_quorum(state, answers);
+}
+
+}  // namespace anchor::raft
