@@ -104,6 +104,10 @@ bool waits_longer(const NodeView& view) {
                        timing->configured_timeout_ms;
 }
 
+std::uint64_t priority_of(const NodeView& view) {
+  return view.status ? number_in(*view.status, "leader_priority") : 0;
+}
+
 std::vector<Cell> node_row(const NodeView& view) {
   const auto timing = timing_of(view);
   Cell role = field(view, "role", false);
@@ -131,7 +135,8 @@ std::vector<Cell> node_row(const NodeView& view) {
           size_field(view, "store_bytes"),
           size_field(view, "stored_bytes"),
           wait_field(timing, &monitor::Timing::election_timeout_ms),
-          wait_field(timing, &monitor::Timing::vote_wait_ms)};
+          wait_field(timing, &monitor::Timing::vote_wait_ms),
+          {.text = view.status ? std::to_string(priority_of(view)) : "-", .right = true}};
 }
 
 bool has_compressed_values(const NodeView& view) {
@@ -154,7 +159,8 @@ void print_nodes(const std::vector<NodeView>& views, const Context& context) {
                   {.text = "SIZE", .right = true},
                   {.text = "STORED", .right = true},
                   {.text = "TIMEOUT", .right = true},
-                  {.text = "VOTE-WAIT", .right = true}});
+                  {.text = "VOTE-WAIT", .right = true},
+                  {.text = "PRIORITY", .right = true}});
   for (const NodeView& view : views) rows.push_back(node_row(view));
   const auto omit = [&rows](const char* heading) {
     const auto column = std::ranges::find(rows[0], heading, &Cell::text) - rows[0].begin();
@@ -172,6 +178,11 @@ void print_nodes(const std::vector<NodeView>& views, const Context& context) {
     omit("VOTE-WAIT");
   } else {
     spare.insert(spare.end(), {"VOTE-WAIT", "TIMEOUT"});
+  }
+  if (std::ranges::all_of(views, [](const NodeView& view) { return priority_of(view) == 0; })) {
+    omit("PRIORITY");
+  } else {
+    spare.push_back("PRIORITY");
   }
   // Omit columns if the table is wider than the terminal.
   for (const char* heading : spare) {

@@ -1,7 +1,7 @@
 openapi: 3.1.0
 info:
   title: anchor
-  version: 0.5.0
+  version: 0.6.0
   summary: A distributed key-value store on Raft.
   description: |
     Every server of a cluster accepts these requests. A follower forwards to the leader what only
@@ -3627,11 +3627,12 @@ components:
       description: >-
         Which commands can be used. All members must know them. Level 2 adds users and roles, level 3
         a data format with faster writes, level 4 the commands that clients of etcd need,
-        level 5 a log that may be as large as the data, level 6 compressed values, and level 7 a
-        fair limit on logins. The level can never be lowered.
+        level 5 a log that may be as large as the data, level 6 compressed values, level 7 a
+        fair limit on logins, and level 8 safer defaults for damaged commits, peer ports and leases.
+        The level can never be lowered.
       type: integer
       minimum: 1
-      maximum: 7
+      maximum: 8
     Settings:
       type: object
       additionalProperties: false
@@ -3890,6 +3891,9 @@ components:
           description: >-
             Whether the member is connected and, between voters, has answered a ping of the last
             seconds. Absent up to 0.4.0.
+          type: boolean
+        blocked:
+          description: Small messages cross the path to the member, but large ones do not. Absent if false.
           type: boolean
         round_trip_us:
           description: The measured round trip to the member; null if there is none.
@@ -4193,6 +4197,9 @@ components:
           description: Present only while the server is overloaded. Names the heaviest client.
           type: string
         slow_disk: {type: boolean, description: Commits to the disk often take 100 ms or more.}
+        disk_stall_ms:
+          description: How long the disk has not finished a write. Absent below an election timeout.
+          type: integer
         scrub:
           description: The reading of this server's files since it started. Only for a member.
           type: object

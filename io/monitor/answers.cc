@@ -52,6 +52,7 @@ Peer peer_of(const Json& json) {
             .last_contact_ms = number_if_any(json, "last_contact_ms"),
             .connected = json.value("connected", Json()) != Json(false)};
   peer.reachable = peer.connected && json.value("reachable", Json()) != Json(false);
+  peer.blocked = json.value("blocked", Json()) == Json(true);
   peer.round_trip_us = number_if_any(json, "round_trip_us");
   const auto found = json.find("replication");
   if (found != json.end() && found->is_object()) {
@@ -158,6 +159,7 @@ std::optional<Status> parse_status(std::string_view text) {
                 .history_contradicts = json.value("history_contradicts", Json()) == Json(true),
                 .slow_disk = json.value("slow_disk", Json()) == Json(true)};
   status.timing = timing_in(json);
+  status.disk_stall_ms = number("disk_stall_ms");
   status.leader_priority = number("leader_priority");
   status.overloaded_by = text_in(json, "overloaded_by");
   status.takeover = text_in(json, "takeover");

@@ -33,6 +33,7 @@ struct Peer {
   std::optional<std::uint64_t> last_contact_ms{};
   bool connected = true;
   bool reachable = true;  // from older versions, the same as `connected`
+  bool blocked = false;   // large messages do not cross the path to it
   std::optional<std::uint64_t> round_trip_us{};
   std::optional<Replication> replication{};
 };
@@ -103,6 +104,8 @@ struct Status {
   // Whether the node has committed writes that the leader's log contradicts.
   bool history_contradicts = false;
   bool slow_disk = false;
+  // How long the disk has not finished a write; zero unless that exceeds an election timeout.
+  std::uint64_t disk_stall_ms = 0;
   std::optional<Timing> timing{};
   std::uint64_t leader_priority = 0;
   std::vector<Warning> warnings{};

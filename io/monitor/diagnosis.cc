@@ -11,6 +11,7 @@
 #include "core/raft/types/successor.h"
 #include "io/monitor/backup_age.h"
 #include "io/monitor/format.h"
+#include "io/monitor/obstructions.h"
 #include "io/monitor/quota_advice.h"
 #include "io/monitor/slowness.h"
 #include "io/monitor/troubles.h"
@@ -73,6 +74,8 @@ class Examination {
           "start the servers with their data directories, or name other servers with --endpoints");
       return std::move(found_);
     }
+    // These causes come first, since they explain many of the other findings.
+    for (Finding& finding : obstruction_findings(cluster_)) add(std::move(finding));
     look_at_repairs();
     look_at_leadership();
     look_at_empty();
@@ -214,6 +217,7 @@ class Examination {
     for (const std::string& id : quorum.missing) {
       const Node* const node = cluster_.node(id);
       if (node != nullptr && (node->foreign || node->is_empty() || contradicts(*node))) continue;
+      if (node != nullptr && is_obstructed(cluster_, *node)) continue;
       (node != nullptr && node->answers() ? unheard : missing).push_back(id);
     }
     // Writes have already stopped because of the other set of voters.
@@ -395,6 +399,7 @@ class Examination {
 
   void look_at(const Node& node) {
     if (node.foreign) return look_at_foreign(node);
+    if (!node.problem.empty() && is_obstructed(cluster_, node)) return;
     if (!node.problem.empty()) return look_at_silent(node);
     if (!node.answers() || node.is_empty()) return;
     if (node.removed()) {
@@ -486,6 +491,7 @@ class Examination {
     const Members* const members = cluster_.members();
     const bool told = members != nullptr && members->change && members->change->id == node.id;
     if (told) return;  // look_at_change() reports its progress
+    if (is_obstructed(cluster_, node)) return;
     const std::uint64_t lag = match_lag(cluster_, node).value_or(0);
     const bool voter = votes(cluster_, node);
     // A learner may lag behind for a while, so that is only information.

@@ -29,6 +29,7 @@ OrderedJson peer_json(const NodeStatus::PeerStatus& peer) {
   json["role"] = role_name(peer.role);
   json["connected"] = peer.connected;
   json["reachable"] = peer.reachable;
+  if (peer.blocked) json["blocked"] = true;
   json["round_trip_us"] = or_null(peer.round_trip_us);
   json["match_index"] = or_null(peer.match_index);
   json["last_contact_ms"] = or_null(peer.last_contact_ms);
@@ -144,6 +145,7 @@ io::HttpResponse render_status(const NodeStatus& status) {
   if (status.write_trouble) json["write_trouble"] = *status.write_trouble;
   if (status.overloaded_by) json["overloaded_by"] = *status.overloaded_by;
   json["slow_disk"] = status.slow_disk;
+  if (status.disk_stall_ms) json["disk_stall_ms"] = *status.disk_stall_ms;
   json["fsync_p99_us"] = status.fsync_p99_us;
   json["commit_p99_us"] = status.commit_p99_us;
   if (status.timing) json["timing"] = timing_json(*status.timing);

@@ -97,6 +97,7 @@ NodeStatus::PeerStatus peer_status(const Node& node, const raft::Member& member,
                               .http_address = member.http_address,
                               .connected = self || node.peers().transport().connected(member.id)};
   peer.reachable = self || is_reachable(node, member.id);
+  peer.blocked = node.raft().state().blocked_paths.is_blocked(member.id, now);
   const raft::Measurements::Link* link = node.raft().state().measurements.link(member.id);
   if (link != nullptr && link->round_trip.current() > Duration())
     peer.round_trip_us = microseconds(link->round_trip.current());
@@ -192,6 +193,8 @@ NodeStatus status_of(const Node& node) {
   }
   const Instant now = boottime_now();
   status.timing = timing_of(state, now);
+  if (const auto began = state.writes.oldest_began(); began && state.disk_stalls())
+    status.disk_stall_ms = io::ceil_ms(now - *began);
   status.leader_priority = state.options.leader_priority;
   for (const raft::Member& member : node.raft().configuration().members) {
     status.peers.push_back(peer_status(node, member, now));

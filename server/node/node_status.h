@@ -49,6 +49,8 @@ struct NodeStatus {
     bool connected = false;
     // It is connected, and has answered a recent ping if it gets any.
     bool reachable = false;
+    // Small messages cross the path to it, but large ones do not.
+    bool blocked = false;
     std::optional<std::uint64_t> round_trip_us{};  // nullopt until it was measured
     // Known to the leader only.
     std::optional<std::uint64_t> match_index{};
@@ -118,6 +120,8 @@ struct NodeStatus {
   std::optional<std::string_view> write_trouble{};
   std::optional<std::string> overloaded_by{};  // the heaviest client
   bool slow_disk = false;
+  // The age of the oldest unfinished write, if that is more than an election timeout.
+  std::optional<std::uint64_t> disk_stall_ms{};
   std::uint64_t fsync_p99_us = 0;
   // From an entry's append to its commit. Only on the leader.
   std::uint64_t commit_p99_us = 0;

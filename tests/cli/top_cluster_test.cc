@@ -27,6 +27,27 @@ TEST(TopCluster, FindsAllNodesThroughOneEndpoint) {
   EXPECT_EQ(diagnose(model.cluster).health, Health::kHealthy);
 }
 
+TEST(TopCluster, NamesStalledDiskInsteadOfLag) {
+  FakeCluster cluster(3);
+  cluster[1].lag = 100'000;
+  cluster[1].more = {{"disk_stall_ms", 6000}};
+  EXPECT_EQ(findings(cluster.model(2)), Texts{"the disk of n2 has stalled"});
+  cluster[1].lag = 0;
+  cluster[1].more = {{"disk_stall_ms", 900}};
+  EXPECT_EQ(findings(cluster.model(2)), Texts{});
+}
+
+TEST(TopCluster, NamesServerWithMostBlockedPathsInsteadOfLag) {
+  FakeCluster cluster(3);
+  cluster[2].lag = 100'000;
+  const Json blocked{{"peers", Json::array({{{"id", "n3"}, {"blocked", true}}})}};
+  cluster[1].more = blocked;
+  EXPECT_EQ(findings(cluster.model(2)), Texts{"the network drops large packets between n2 and n3"});
+  cluster[0].more = blocked;
+  EXPECT_EQ(findings(cluster.model(2)),
+            Texts{"the network drops large packets between n3 and each of n1 and n2"});
+}
+
 TEST(TopCluster, ListsNodeOnceIfItHasTwoEndpointNames) {
   FakeCluster cluster(3);
   Model model{.cluster = Cluster({"10.0.0.1:8001", "localhost:8001"})};
