@@ -16,6 +16,7 @@
 #include "server/options/usable_cores.h"
 #include "server/process/descriptors.h"
 #include "server/process/exit_codes.h"
+#include "server/process/stop_limit.h"
 #include "server/process/system.h"
 #include "server/start/member_files.h"
 #include "server/start/ports.h"
@@ -374,6 +375,7 @@ void Server::become_member(ResumeMember member) {
   node_ = std::make_unique<Node>(loop_.get(), options, directory_, std::move(opened), transport_,
                                  memory_, log_, node_handlers());
   if (record_) record_->set_cluster_id(hex16(node_->raft().state().cluster_id.value()));
+  if (shutdown_.begun()) node_->take(Stopping());
   sampler_.set_node(*node_);
   admission_.set_node(*node_);
   clients_.set_node(*node_, transport_, directory_);
@@ -388,7 +390,12 @@ void Server::become_member(ResumeMember member) {
 // --- Shutdown -----------------------------------------------------------------------------------
 
 Shutdown::Steps Server::shutdown_steps() {
-  return {.refuse_requests = [this] { clients_.begin_drain(); },
+  return {.refuse_requests =
+              [this] {
+                limit_stop();
+                clients_.begin_drain();
+                if (node_) node_->take(Stopping());
+              },
           .hand_over = std::bind_front(&Server::hand_over, this),
           .stop_listening = [this] { clients_.http().stop_listening(); },
           .drain = [this](Shutdown::Done done) { clients_.http().drain(std::move(done)); },
@@ -399,7 +406,8 @@ bool Server::hand_over(Shutdown::Done done) {
   if (!node_ || !node_->raft().is_leader()) return false;
   // A transfer usually needs less than an election timeout and a vote. A stop waits twice as long.
   const raft::State& state = node_->raft().state();
-  shutdown_.set_hand_over_time(2 * (state.timeout + raft::wait_for_votes(state)));
+  shutdown_.set_hand_over_time(
+      std::min(2 * (state.timeout + raft::wait_for_votes(state)), kLongestHandOver));
   node_->submit(raft::TransferLeadership{}, Caller::server(),
                 [this, done = std::move(done)](const Outcome& outcome) {
                   if (const auto* answered = std::get_if<AdminDone>(&outcome)) {

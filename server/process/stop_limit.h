@@ -1,0 +1,19 @@
+#pragma once
+
+#include <chrono>
+
+#include "core/base/time.h"
+
+namespace anchor::server {
+
+// Kubernetes kills a pod after 30 s by default. The manifests allow 45 s, of which their preStop
+// hook may take some, and systemd allows 90 s.
+inline constexpr std::chrono::seconds kLongestStop = 28s;
+// The drain takes up to 10 s after the handover, and the rest is for closing the files.
+inline constexpr Duration kLongestHandOver = 12s;
+
+// Ends the process after kLongestStop, even if a stalled disk blocks the loop. Like a crash, that
+// loses no acknowledged write.
+void limit_stop();
+
+}  // namespace anchor::server
