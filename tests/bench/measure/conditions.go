@@ -42,6 +42,8 @@ Mbit/s and its round trip in milliseconds.
     syncs-1s-sparse            of two syncs
   leader-starved               runs 10 ms of each 100 ms      another server leads within a minute,
   leader-far                   is 200 ms from the others      and stays; the median is of that time
+  mtu-to-leader,               packets above 1,400 bytes are  writes at the other servers pause for
+    mtu-from-leader            lost in this direction         at most 15 s
 
 Each server has a network namespace with a tun device. This program relays the packets, and TCP
 uses CUBIC. That needs root or "unshare --map-root-user", /dev/net/tun, and Linux 5.19.
@@ -89,7 +91,10 @@ type writeLoad struct {
 	valueBytes int
 }
 
-const smallValue = 100
+const (
+	smallValue   = 100
+	threePackets = 3 << 10
+)
 
 var lan = link{roundTrip: 400 * time.Microsecond}
 
@@ -132,6 +137,8 @@ func allConditions(s setup) (all []condition) {
 	}
 	add("leader-starved", lan, small, 60, starvedLeader())
 	add("leader-far", lan, small, 60, farLeader(200*time.Millisecond))
+	add("mtu-to-leader", lan, writeLoad{20, threePackets}, 45, wrongMTU(true))
+	add("mtu-from-leader", lan, writeLoad{20, threePackets}, 45, wrongMTU(false))
 	return all
 }
 

@@ -23,6 +23,7 @@ type link struct {
 	roundTrip   time.Duration
 	lossPercent float64
 	queue       time.Duration // the longest wait for the link; further packets are dropped
+	mtu         int           // larger packets are dropped without notice; 0 is unlimited
 }
 
 func (l link) bytesPerSecond() float64 { return float64(l.megabits) * 1e6 / 8 }
@@ -53,7 +54,7 @@ func (w *wire) send(bytes []byte) {
 	defer w.mutex.Unlock()
 	now := time.Now()
 	wait := larger(w.busyUntil.Sub(now), 0)
-	if wait > w.link.queue {
+	if wait > w.link.queue || (w.link.mtu > 0 && len(bytes) > w.link.mtu) {
 		return
 	}
 	if w.link.megabits > 0 {

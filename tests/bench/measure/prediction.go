@@ -36,7 +36,7 @@ func predict(s setup, c condition, measured figures) figures {
 		common = append(common, "--loss", fmt.Sprint(c.link.lossPercent, "%"))
 	}
 	if c.valueBytes != smallValue {
-		common = append(common, "--value-size", fmt.Sprint(c.valueBytes/mebibyte, "MiB"))
+		common = append(common, "--value-size", fmt.Sprint(c.valueBytes>>10, "KiB"))
 	}
 	var failure error
 	f := c.scenario.predict(c, measured, func(duration time.Duration, options ...string) figures {

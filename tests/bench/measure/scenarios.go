@@ -5,6 +5,7 @@ package main
 import (
 	"fmt"
 	"math"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -297,4 +298,69 @@ func unfitLeader(impair func(*sites, *site) (stop func()), tryOptions ...string)
 		holds: func(_ condition, f figures) bool {
 			return f["leader"] == "another" && f.number("later") == 0
 		}}
+}
+
+// --- A path that drops large packets ---
+
+func wrongMTU(toLeader bool) scenario {
+	const mtu = 1400
+	measure := func(c condition, servers *sites) figures {
+		leader := servers.startAll()
+		if leader == nil {
+			return noLeader()
+		}
+		finish := servers.startWrites(c.writeLoad, nil)
+		time.Sleep(faultTime)
+		narrow := lan
+		narrow.mtu, narrow.queue = mtu, servers.queue()
+		var others []*site
+		for _, s := range servers.all {
+			if s != leader {
+				others = append(others, s)
+				choose(toLeader, s.wires[leader.ip], leader.wires[s.ip]).set(narrow)
+			}
+		}
+		pause := servers.longestPause(others, c)
+		return finish().add("", figures{"failover": pause.Seconds()})
+	}
+	// `try` reports no pause unless a server fails, so the prediction is whether another one leads.
+	predict := func(c condition, _ figures, try simulator) figures {
+		sides := choose(toLeader, "n2,n3 from n1", "n1 from n2,n3")
+		const at, limit = 6 * time.Second, 15 * time.Second
+		f := try(at+limit, "--line", "elect n1",
+			"--line", fmt.Sprint(simulated(at), " cut ", sides, " one-way above-bytes ", mtu))
+		return f.add("", figures{"replaced": f["elections"]})
+	}
+	return scenario{measure: measure, predict: predict,
+		details: "writes at the other servers pause for {failover s}",
+		holds: func(_ condition, f figures) bool {
+			return f.number("failover") <= 15 || f.number("replaced") > 0
+		}}
+}
+
+// Writes at these servers in turn, and returns the longest time in which no write has succeeded.
+func (c *sites) longestPause(at []*site, during condition) (longest time.Duration) {
+	var mutex sync.Mutex
+	last, turn := time.Now(), 0
+	endPause := func() {
+		mutex.Lock()
+		defer mutex.Unlock()
+		longest, last = larger(longest, time.Since(last)), time.Now()
+	}
+	var running sync.WaitGroup
+	stop := every(100*time.Millisecond, func() {
+		turn++
+		running.Add(1)
+		go func(s *site) {
+			defer running.Done()
+			if c.put(s, "key", during.valueBytes) == nil {
+				endPause()
+			}
+		}(at[turn%len(at)])
+	})
+	time.Sleep(during.duration)
+	stop()
+	endPause()
+	running.Wait()
+	return longest
 }
