@@ -13,7 +13,9 @@ Driver::Driver(const Setup& setup) : world_(setup) {
   world_.add_witness(neighbour_checks_);
   world_.add_witness(renewal_checks_);
   world_.add_witness(work_checks_);
-  if (setup.steady) world_.add_witness(steady_checks_);
+  if (!setup.steady) return;
+  world_.add_witness(steady_checks_);
+  world_.add_witness(blockage_checks_);
 }
 
 Result<RequestId> Driver::ask(const Request& request, Answer answer) {

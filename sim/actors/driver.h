@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "sim/checks/all_checks.h"
+#include "sim/checks/blockage_checks.h"
 #include "sim/checks/force_checks.h"
 #include "sim/checks/neighbour_checks.h"
 #include "sim/checks/renewal_checks.h"
@@ -72,6 +73,7 @@ class Driver final : private Witness {
   RenewalChecks renewal_checks_{world_, checks_.checker().leases()};
   WorkChecks work_checks_{world_.setup()};
   SteadyChecks steady_checks_{world_};
+  BlockageChecks blockage_checks_{world_};
   Instant limit_ = Instant::max();
   EventQueue alarms_;
   std::map<RequestId, Answer> answers_;

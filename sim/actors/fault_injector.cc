@@ -8,11 +8,20 @@ namespace anchor::sim {
 
 void FaultInjector::start() {
   repeat(faults_.partitions, [this] { partition(); });
+  repeat(faults_.blockages, [this] {
+    // Heartbeats and votes are smaller, and so are some of the entries.
+    Cut cut = any_cut(any_node());
+    cut.above_bytes = 250 + draw(500);
+    cut.lasts = up_to(faults_.blockages.longest);
+    driver_.perform(cut);
+  });
   repeat(faults_.resets, [this] { driver_.perform(Reset{any_node(), any_node()}); });
   repeat(faults_.intercepts, [this] { intercept(); });
   repeat(faults_.late_repeats, [this] { repeat_late(); });
   repeat(faults_.crashes, [this] { driver_.perform(any_crash(faults_.crashes)); });
   repeat(faults_.untimely_crashes, [this] { crash_untimely(); });
+  repeat(faults_.stops,
+         [this] { driver_.perform(Stop{any_node(), up_to(faults_.stops.longest), up_to(500ms)}); });
   repeat(faults_.pauses, [this] {
     const Server server = any_node();
     // Otherwise a small cluster would hardly ever run.

@@ -121,6 +121,7 @@ void add_network_faults(Mix& mix, Choices& choices) {
   if (coin(choices)) faults.resets = {.every = one_of({100ms, 1000ms}, choices), .longest = {}};
   if (coin(choices)) faults.intercepts = {.every = one_of({50ms, 500ms}, choices), .longest = {}};
   if (choices.below(4, Stream::kConditions) == 0) faults.slow_links = {.every = 2s, .longest = 4s};
+  if (choices.below(6, Stream::kBlockages) == 0) faults.blockages = {.every = 6s, .longest = 15s};
   if (choices.below(16, Stream::kMix) == 0) faults.late_repeats = {.every = 8s, .longest = {}};
 }
 
@@ -138,6 +139,7 @@ void add_node_faults(Mix& mix, Choices& choices) {
     faults.pauses = {.every = one_of({500ms, 2000ms, 5000ms}, choices),
                      .longest = one_of({100ms, 1000ms, 4000ms}, choices)};
   }
+  if (choices.below(4, Stream::kStops) == 0) faults.stops = {.every = 4s, .longest = 4s};
   if (choices.below(4, Stream::kConditions) == 0) faults.starvations = {.every = 2s, .longest = 4s};
   mix.background.slice_most = std::array{0us, 300us, 10'000us}[choices.below(3, Stream::kSlices)];
   if (coin(choices)) mix.background.drift_ppm = one_of({1'000, 10'000, 50'000, 200'000}, choices);

@@ -24,7 +24,8 @@ struct Faults {
   // Number of writes that are sent to a server when a partition begins. A leader that is
   // deposed by the partition then has a long log that no other server shares.
   std::uint64_t crowd = 0;
-  Episodes resets;  // a connection and everything in transit on it are lost
+  Episodes blockages;  // links drop only large messages
+  Episodes resets;     // a connection and everything in transit on it are lost
   // Single messages are lost, or arrive one or more election timeouts late.
   Episodes intercepts;
   // A forwarded request arrives again after thousands of others.
@@ -32,6 +33,7 @@ struct Faults {
   Episodes crashes;
   // A node crashes while it carries out a step's output, or between two writes of its disk.
   Episodes untimely_crashes;
+  Episodes stops;  // the longest time is that of the drain
   Episodes pauses;
   Episodes starvations;
   Episodes slow_links;

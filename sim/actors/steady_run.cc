@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "core/kv/types/limits.h"
 
@@ -24,6 +25,7 @@ class SteadyRun {
     const auto has_leader = [&] { return driver_.world().leader().has_value(); };
     driver_.run_until(Instant(SteadyChecks::kSettling + 1s), has_leader);
     wait(5s);
+    if (!prefers && choices_.below(5, Stream::kBlockages) == 0) return block_leader();
     if (draw(2) == 0) write_large_values(1 + draw(4));
     if (!prefers || draw(2) == 0) change();
     wait(SteadyChecks::kSettling);
@@ -58,6 +60,24 @@ class SteadyRun {
       wait(up_to(longest_pause));
     }
     wait(4s);
+  }
+
+  // The leader's paths drop large packets in one direction or in both, while clients write values
+  // that need several packets.
+  void block_leader() {
+    constexpr std::uint64_t kPacketBytes = 1400;
+    const auto leader = driver_.world().leader();
+    if (!leader) return;
+    Cut cut{.first = Servers::of(*leader),
+            .second = {((1U << driver_.size()) - 1) & ~Servers::of(*leader).bits},
+            .one_way = draw(3) != 0,
+            .above_bytes = kPacketBytes};
+    if (draw(2) == 0) std::swap(cut.first, cut.second);
+    driver_.perform(cut);
+    for (const Instant end = driver_.now() + SteadyChecks::kSettling + 10s; driver_.now() < end;) {
+      put("k", 2 * kPacketBytes);
+      wait(up_to(200ms));
+    }
   }
 
   void change() {

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 
+#include "core/kv/commands/command.h"
 #include "core/raft/waits.h"
 #include "sim/checks/clock_checks.h"
 #include "sim/checks/vote_checks.h"
@@ -16,6 +18,20 @@ namespace {
 void check_lost_snapshot_would_show(const Node& node) {
   const DiskImage& image = node.disk->image();
   check(image.commit_index >= image.base, "lost-snapshot-shows", node.id.name());
+}
+
+// The commands of a leader's term that it stores in a step are those that it has just proposed.
+void check_stop_ends_no_lease(const Node& node, const Output& output) {
+  if (!node.stopping || !node.leads() || !output.persist || output.persist->rewrites_log) return;
+  const raft::Term term = node.replica->raft().term();
+  for (const raft::Entry& entry : output.persist->entries) {
+    const auto* encoded = std::get_if<raft::Command>(&entry.payload);
+    if (encoded == nullptr || entry.term != term) continue;
+    const auto command = kv::command_to_apply(encoded->payload, term.value());
+    const bool expires = command && (std::holds_alternative<kv::ExpireLeases>(command->body) ||
+                                     std::holds_alternative<kv::ExpireSessions>(command->body));
+    check(!expires, "stop-ends-no-lease", node.id.name());
+  }
 }
 
 }  // namespace
@@ -212,6 +228,7 @@ void AllChecks::stepped(const Node& node, const std::vector<Input>& inputs, cons
   check_silence(node, output);
   check_transfer(node, output);
   check_kept_log(node, output);
+  check_stop_ends_no_lease(node, output);
   checker_.stepped(node.number, *node.replica, output, node.damaged);
   check_clocks(world_.nodes(), node, output, checker_, setup_, world_.now());
   check_refusals(node, inputs, output);

@@ -266,7 +266,7 @@ void Chronicler::performing(const Action& action, RequestId first) {
   } else if (!is_of_client(action) &&
              !holds_one_of<Heal, Restart, Resume, Calm, CopyDisk>(action)) {
     added.kind = Journal::NoteKind::kFault;
-    added.outage = holds_one_of<Crash, Pause, Cut>(action);
+    added.outage = holds_one_of<Crash, Stop, Pause, Cut>(action);
     fault_ = journal_.notes.size();
   }
   journal_.notes.push_back(std::move(added));

@@ -31,6 +31,12 @@ void describe_step(Syntax& syntax, Crash& crash) {
   syntax.option("for", crash.down);
 }
 
+void describe_step(Syntax& syntax, Stop& stop) {
+  syntax.operand(stop.server);
+  syntax.option("drain", stop.drain, Stop().drain);
+  syntax.option("for", stop.down);
+}
+
 void describe_step(Syntax& syntax, Configure& configure) {
   syntax.operand(configure.server);
   syntax.option("election-timeout", configure.election_timeout);
@@ -123,6 +129,8 @@ void describe_step(Syntax& syntax, Cut& cut) {
   syntax.keyword("from");
   syntax.operand(cut.second);
   syntax.flag("one-way", cut.one_way);
+  syntax.option_with("above-bytes", cut.above_bytes != 0,
+                     [&] { syntax.convert(cut.above_bytes, 1, UINT32_MAX); });
   syntax.option("for", cut.lasts);
 }
 
@@ -269,11 +277,11 @@ std::string_view verb_of_step(const TraceStep& step) {
   constexpr auto kSteps =
       std::to_array<std::string_view>({"", "wait", "end", "elect", "recover", "expect"});
   constexpr auto kActions = std::to_array<std::string_view>(
-      {"crash",     "restart", "configure", "pause",   "resume",    "jump-clock", "move",
-       "slow-disk", "room",    "wipe",      "damage",  "copy-disk", "start-copy", "clone",
-       "cut",       "heal",    "reset",     "connect", "",          "calm",       "",
-       "abandon",   "watch",   "rot",       "etcd",    "vanish",    "link",       "syncs",
-       "starve",    "purge",   "wall-clock"});
+      {"crash",     "restart", "configure",  "pause",   "resume",    "jump-clock", "move",
+       "slow-disk", "room",    "wipe",       "damage",  "copy-disk", "start-copy", "clone",
+       "cut",       "heal",    "reset",      "connect", "",          "calm",       "",
+       "abandon",   "watch",   "rot",        "etcd",    "vanish",    "link",       "syncs",
+       "starve",    "purge",   "wall-clock", "stop"});
   constexpr auto kEffects = std::to_array<std::string_view>({"drop", "delay", "repeat"});
   static_assert(kActions.size() == std::variant_size_v<Action>);
   const auto* action = std::get_if<Action>(&step.what);
@@ -319,7 +327,8 @@ struct Prototypes {
                                                     SetSyncs(),
                                                     Starve(),
                                                     Purge(),
-                                                    SetWallClock()}) {
+                                                    SetWallClock(),
+                                                    Stop()}) {
       steps.push_back({action});
     }
     for (const RequestBody& body : request_prototypes()) steps.push_back({Request{.body = body}});

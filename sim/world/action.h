@@ -67,6 +67,13 @@ struct Crash {
   Lasting down{};
 };
 
+// Stops the process in order. It runs on for a while, as a server does that finishes its requests.
+struct Stop {
+  Server server{};
+  Duration drain = 1s;
+  Lasting down{};
+};
+
 struct Restart {
   Server server{};
 };
@@ -199,6 +206,9 @@ struct Cut {
   Servers second{};
   bool one_way = false;  // only from the first to the second
   Lasting lasts{};
+  // Unless this is zero, only larger messages are dropped, as with a wrong MTU. Such a message
+  // holds up its connection, until the sender gives that up and makes a new one.
+  std::uint64_t above_bytes = 0;
 };
 
 // Changes the speed of the links between the two sets, in both directions.
@@ -299,7 +309,7 @@ struct EtcdCall {
 using Action = LargeVariant<Crash, Restart, Configure, Pause, Resume, JumpClock, Move, SlowDisk,
                             SetRoom, Wipe, Damage, CopyDisk, StartCopy, Clone, Cut, Heal, Reset,
                             Connect, Intercept, Calm, Request, Abandon, Watch, Rot, EtcdCall,
-                            Vanish, SetLink, SetSyncs, Starve, Purge, SetWallClock>;
+                            Vanish, SetLink, SetSyncs, Starve, Purge, SetWallClock, Stop>;
 
 // Returns whether the action is a client's, as opposed to a fault or an operator's request.
 inline bool is_of_client(const Action& action) {

@@ -42,6 +42,8 @@ enum class Stream : std::uint8_t {
   kConditions,
   kStarts,
   kWallClocks,
+  kBlockages,
+  kStops,
   kCount,
 };
 

@@ -50,10 +50,18 @@ class Network {
   }
 
   // `number` names the cut, and is not zero.
-  void cut(std::size_t from, std::size_t to, std::uint64_t number) { link(from, to).cut = number; }
+  // `above_bytes` is as in Cut.
+  void cut(std::size_t from, std::size_t to, std::uint64_t number, std::uint64_t above_bytes) {
+    link(from, to).cut = number;
+    link(from, to).cut_above_bytes = above_bytes;
+  }
   // Heals the links whose latest cut has this number; without one, all links.
   void heal(std::uint64_t number = 0);
-  bool is_cut(std::size_t from, std::size_t to) const { return link(from, to).cut != 0; }
+  bool drops(std::size_t from, std::size_t to, std::uint64_t bytes) const {
+    return link(from, to).cut != 0 && bytes > link(from, to).cut_above_bytes;
+  }
+  // Returns whether the link drops all messages.
+  bool is_cut(std::size_t from, std::size_t to) const { return drops(from, to, 1); }
   bool any_cut() const {
     return std::ranges::any_of(links_, [](const Link& each) { return each.cut != 0; });
   }
@@ -82,6 +90,7 @@ class Network {
     Speed usual_speed = speed;
     TcpFlow flow{};
     std::uint64_t cut = 0;
+    std::uint64_t cut_above_bytes = 0;
     bool perfect = false;
     std::uint64_t connection = 0;
     std::array<Instant, 2> last_arrival{};  // on each connection

@@ -153,7 +153,7 @@ bool Obstacles::all_is_well() const {
     const auto known = node.replica->raft().leader();
     if (node.number != *leader && !is_in_touch(node, state_.nodes[*leader])) return false;
     return known && known->peer.id == state_.nodes[*leader].id && !node.paused && !node.doom &&
-           node.slow_disk == Duration() && !node.sync && !node.starved &&
+           !node.stopping && node.slow_disk == Duration() && !node.sync && !node.starved &&
            node.room == Room::kAmple && !node.replica->raft().transferring();
   });
 }

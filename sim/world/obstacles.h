@@ -40,6 +40,7 @@ class Obstacles {
   std::string to_kind(const Crash& crash) const {
     return state_.nodes[crash.server.number].has_process() ? "" : unless_up(crash.server);
   }
+  std::string to_kind(const Stop& stop) const { return unless_up(stop.server); }
   std::string to_kind(const Pause& pause) const { return unless_up(pause.server); }
   std::string to_kind(const Purge& purge) const { return unless_up(purge.server); }
   std::string to_kind(const Connect& connect) const { return unless_up(connect.server); }

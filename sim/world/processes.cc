@@ -169,7 +169,7 @@ void Processes::meet_doom(Node& node) {
 
 void Processes::stop(Node& node, const Crash& how) {
   if (!node.has_process()) return;
-  state_.note(node, how.power_lost ? "loses power" : "crashes");
+  state_.note(node, how.power_lost ? "loses power" : node.stopping ? "exits" : "crashes");
   const bool was_up = node.up();
   if (was_up && node.replica->has_stored_leaders_commits()) node.disk->set_unconfirmed(false);
   node.repair.reset();
@@ -195,6 +195,7 @@ void Processes::stop(Node& node, const Crash& how) {
   node.memory = {};
   node.replica.reset();
   node.paused = false;
+  node.stopping = false;
   node.inputs.clear();
   node.persisted.reset();
   node.wake.reset();

@@ -99,6 +99,7 @@ struct Node {
   // By member: the start number of the process whose connection this node has accepted.
   std::map<raft::Peer, std::uint64_t> accepted{};
   bool paused = false;
+  bool stopping = false;
   // Maximum duration of a write while the disk is slow; otherwise zero.
   Duration slow_disk{};
   // The average time of a sync, if it is not the background's.

@@ -27,11 +27,9 @@ void Transport::send(Node& node, const std::vector<raft::Message>& messages) {
   }
 }
 
-// Processes that send no pings or report an older feature level stand for versions without one.
+// Processes that send no pings or report a feature level below 7 stand for versions without one.
 bool Transport::has_second_connection(const Node& sender, const raft::Peer& to) const {
-  const auto is_old = [](const Node& node) {
-    return node.up() && node.start->feature_level < kv::kFeatureLevel;
-  };
+  const auto is_old = [](const Node& node) { return node.up() && node.start->feature_level < 7; };
   const auto receiver = std::ranges::find(state_.nodes, to.id, &Node::id);
   return state_.setup.raft.ping_interval != Duration() && !is_old(sender) &&
          receiver != state_.nodes.end() && !is_old(*receiver);
@@ -82,6 +80,10 @@ void Transport::post(Node& from, Node& to, const raft::Message& message, const B
   const bool overtakes = raft::is_heartbeat_or_ping(message.body) ||
                          (limited && raft::may_overtake(message.body, frame.size()) &&
                           has_second_connection(from, message.to));
+  if (is_blocked(from, to, frame.size(), overtakes)) {
+    state_.count(FaultCounts::kCut);
+    return ends(Fate::kCut);
+  }
   auto deliveries =
       state_.network.send(from.number, to.number, frame, state_.now(), from.is_copy, overtakes);
   if (deliveries.empty()) ends(Fate::kLost);
@@ -92,6 +94,34 @@ void Transport::post(Node& from, Node& to, const raft::Message& message, const B
       arrive(from, to, sender, delivery, state_.network.alive(from.number, to.number, delivery));
     });
   }
+}
+
+// Returns whether the message is too large for the link, or waits behind one that is.
+bool Transport::is_blocked(Node& from, Node& to, std::uint64_t bytes, bool overtakes) {
+  // As in io/peer/kj_stream.cc.
+  constexpr Duration kUnacknowledged = 5s;
+  const bool too_large = state_.network.drops(from.number, to.number, bytes);
+  if (overtakes || from.is_copy) return too_large;
+  const std::pair link(from.number, to.number);
+  const auto stuck = stuck_.find(link);
+  if (stuck != stuck_.end() && stuck->second.process_number == from.process_number) return true;
+  if (!too_large) return false;
+  const Instant since = state_.now();
+  stuck_[link] = {from.process_number, since};
+  state_.in_process(from, kUnacknowledged, [this, &from, &to, link, since] {
+    const auto still = stuck_.find(link);
+    if (still == stuck_.end() || still->second.since != since) return;
+    state_.count(FaultCounts::kTimeouts);
+    state_.give(from, PeerTimedOut{to.id});
+    reset(from, to);
+  });
+  return true;
+}
+
+// The messages that have waited are lost, so their connections must end.
+void Transport::end_blockages() {
+  for (const auto& [link, stuck] : std::exchange(stuck_, {}))
+    reset(state_.nodes[link.first], state_.nodes[link.second]);
 }
 
 std::optional<Intercept> Transport::take_rule(const Node& from, const Node& to,
@@ -211,6 +241,7 @@ void Transport::disconnect(const Node& process, Node& node) {
 void Transport::reset(Node& from, Node& to) {
   state_.count(FaultCounts::kResets);
   state_.network.reset(from.number, to.number);
+  stuck_.erase({from.number, to.number});
   if (!from.up()) return;
   state_.give(from, PeerUnreachable{to.id});
   if (to.up()) disconnect(from, to);
@@ -229,8 +260,8 @@ void Transport::cut(const Cut& cut) {
   for (std::size_t from = 0; from < state_.nodes.size(); ++from) {
     for (std::size_t to = 0; to < state_.nodes.size(); ++to) {
       if (from == to || !cut.first.has(from) || !cut.second.has(to)) continue;
-      state_.network.cut(from, to, number);
-      if (!cut.one_way) state_.network.cut(to, from, number);
+      state_.network.cut(from, to, number, cut.above_bytes);
+      if (!cut.one_way) state_.network.cut(to, from, number, cut.above_bytes);
     }
   }
   state_.tell(&Witness::links_changed);
@@ -267,6 +298,7 @@ void Transport::intercept(const Intercept& intercept) {
 
 void Transport::heal() {
   state_.network.heal();
+  end_blockages();
   rules_.clear();
   state_.tell(&Witness::links_changed);
 }
@@ -274,6 +306,7 @@ void Transport::heal() {
 void Transport::calm(Servers servers) {
   rules_.clear();
   held_until_ = {};
+  end_blockages();
   for (std::size_t from = 0; from < state_.nodes.size(); ++from) {
     for (std::size_t to = 0; to < state_.nodes.size(); ++to) {
       if (servers.has(from) && servers.has(to)) state_.network.make_perfect(from, to);
@@ -283,7 +316,7 @@ void Transport::calm(Servers servers) {
 
 bool Transport::disturbed() const {
   return state_.network.any_cut() || state_.network.any_speed_set() || !rules_.empty() ||
-         held_until_ > state_.now();
+         !stuck_.empty() || held_until_ > state_.now();
 }
 
 }  // namespace anchor::sim

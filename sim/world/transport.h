@@ -2,7 +2,9 @@
 
 #include <cstdint>
 #include <list>
+#include <map>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "sim/world/world_state.h"
@@ -40,7 +42,14 @@ class Transport {
     Instant until;
     std::size_t number = 0;  // in `matches_`
   };
+  // A connection that a large message holds up.
+  struct Stuck {
+    std::uint64_t process_number = 0;  // of the sender
+    Instant since;
+  };
 
+  bool is_blocked(Node& from, Node& to, std::uint64_t bytes, bool overtakes);
+  void end_blockages();
   bool has_second_connection(const Node& sender, const raft::Peer& to) const;
   bool reaches(Node& node, const raft::Message& message, const Node& receiver);
   Node& route(const Node& sender, const raft::Peer& to);
@@ -57,6 +66,7 @@ class Transport {
   std::list<Rule> rules_;
   std::vector<std::uint64_t> matches_;
   Instant held_until_{};
+  std::map<std::pair<std::size_t, std::size_t>, Stuck> stuck_;  // by sender and receiver
 };
 
 }  // namespace anchor::sim

@@ -98,6 +98,18 @@ Result<void> World::resolve(Action& action) const {
 
 // --- Actions ------------------------------------------------------------------------------------
 
+void World::carry_out(const Stop& stop) {
+  Node& node = at(stop.server);
+  state_.count(FaultCounts::kStops);
+  node.stopping = true;
+  state_.note(node, "begins to stop");
+  state_.give(node, Stopping{});
+  state_.in_process(node, stop.drain, [this, &node, down = stop.down] {
+    processes_.stop(node);
+    state_.start_after(down, node);
+  });
+}
+
 void World::carry_out(const Pause& pause) {
   Node& node = at(pause.server);
   state_.count(FaultCounts::kPauses);
@@ -221,6 +233,7 @@ void World::carry_out(const Calm& calm) {
   transport_.calm(calm.servers);
   desk_.forget_joiners();
   for (Node& node : state_.nodes) {
+    if (node.stopping) processes_.stop(node);
     if (node.forcing) node.end_forcing();
     node.options.forces = false;
     node.doom.reset();

@@ -68,6 +68,7 @@ class World {
   Node& at(Server server) { return state_.nodes[server.number]; }
 
   void carry_out(const Crash& crash) { processes_.crash(at(crash.server), crash); }
+  void carry_out(const Stop& stop);
   void carry_out(const Restart& restart) { processes_.start(at(restart.server)); }
   void carry_out(const Configure& configure) { at(configure.server).options = configure; }
   void carry_out(const Pause& pause);
