@@ -136,6 +136,7 @@ struct Message {
       round @83 :UInt64;
       promiseUs @84 :UInt64;
       sentUs @85 :UInt64;
+      receiving @96 :Bool;
     }
     ping :group {
       sentUs @86 :UInt64;

@@ -135,6 +135,7 @@ struct Writer {
     to.setRound(reply.round.value());
     to.setPromiseUs(to_us(reply.promise));
     to.setSentUs(to_us(reply.sent));
+    to.setReceiving(reply.receiving);
   }
   void operator()(const raft::Ping& ping) { builder.initPing().setSentUs(to_us(ping.sent)); }
   void operator()(const raft::Pong& pong) {
@@ -365,7 +366,8 @@ raft::Heartbeat read_heartbeat(Body::Heartbeat::Reader from) {
 raft::HeartbeatReply read_heartbeat_reply(Body::HeartbeatReply::Reader from) {
   return {.round = raft::Round(from.getRound()),
           .promise = duration_of(from.getPromiseUs()),
-          .sent = Instant(duration_of(from.getSentUs()))};
+          .sent = Instant(duration_of(from.getSentUs())),
+          .receiving = from.getReceiving()};
 }
 
 raft::Pong read_pong(Body::Pong::Reader from) {

@@ -1,6 +1,8 @@
 #include "core/raft/blockage.h"
 
 #include <algorithm>
+#include <optional>
+#include <variant>
 
 #include "core/raft/types/configuration.h"
 #include "core/raft/waits.h"
@@ -29,11 +31,33 @@ bool is_blocked_from_quorum(const State& state, const Answers& answers) {
 // pings, but heartbeats, may have them too.
 bool could_lead(const State& state, const Progress& progress) {
   if (!state.configuration().is_voter(progress.peer.id) || progress.being_repaired) return false;
+  const auto is_reachable = [&](const ServerId& id) {
+    return id != state.self.id || !state.blocked_paths.is_blocked(progress.peer.id, state.now);
+  };
+  if (!is_quorum(state.configuration(), is_reachable)) return false;
   const Fitness* fitness = state.measurements.fitness(progress.peer.id, state.now);
   return fitness != nullptr ? fitness->distance < Fitness::kLongest : progress.answers(state.now);
 }
 
 }  // namespace
+
+void note_growing_message(const State& state, Role& role, const ServerId& peer) {
+  if (auto* follower = std::get_if<Follower>(&role)) {
+    follower->receiving |= follower->leader && follower->leader->id == peer;
+  } else if (auto* leader = std::get_if<Leader>(&role)) {
+    if (Progress* progress = leader->follower(peer)) progress->data_heard = state.now;
+  }
+}
+
+std::optional<Instant> forwards_held_up_since(const State& state, const Leader& leader) {
+  std::optional<Instant> since;
+  for (const auto& [id, progress] : leader.followers) {
+    const bool is_silent = progress.last_heard - progress.data_heard > progress.timeout;
+    if (progress.answers(state.now) && (is_silent || state.blocked_paths.is_blocked(id, state.now)))
+      since = std::min(since.value_or(state.now), progress.data_heard);
+  }
+  return since;
+}
 
 void notice_stuck_followers(State& state, const Leader& leader) {
   // The follower's answers may also wait behind the requests that it forwards.
@@ -45,17 +69,28 @@ void notice_stuck_followers(State& state, const Leader& leader) {
   }
 }
 
-bool yields_to_blockage(State& state, const Leader& leader) {
+bool yields_to_blockage(State& state, Leader& leader) {
   // After the paths are repaired, their findings end at different times. A follower then looks
   // better than this leader for a moment, so only a fresh finding counts.
   constexpr Duration kFresh = 3s;
+  // A follower learns of a finding with its next ping, and this leader learns with its own next
+  // ping whether that follower still reaches a quorum.
+  constexpr Duration kTwoPings = 2600ms;
   const auto is_fresh = [&](const auto& each) {
     return state.blocked_paths.is_blocked(each.first, state.now, kFresh);
   };
   const auto answers = [&](const ServerId& id) { return leader.follower(id)->answers(state.now); };
+  if (!is_blocked_from_quorum(state, answers)) {
+    leader.blocked_since.reset();
+    return false;
+  }
+  if (!leader.blocked_since && std::ranges::any_of(leader.followers, is_fresh))
+    leader.blocked_since = state.now;
+  if (!leader.blocked_since || state.now < *leader.blocked_since + kTwoPings + state.timeout)
+    return false;
+  leader.blocked_since.reset();
   const auto is_better = [&](const auto& each) { return could_lead(state, each.second); };
-  if (state.now < state.replacements.until || std::ranges::none_of(leader.followers, is_fresh) ||
-      !is_blocked_from_quorum(state, answers) || std::ranges::none_of(leader.followers, is_better))
+  if (state.now < state.replacements.until || std::ranges::none_of(leader.followers, is_better))
     return false;
   state.replacements.begin(state.now);
   // Otherwise its priority would bring this server back when the findings have ended.

@@ -39,7 +39,10 @@ void handle_heartbeat(State& state, Follower& follower, const Heartbeat& heartbe
   follower.reached = std::max(follower.reached, state.now - heartbeat.silence);
   const Duration promise = record_promise(state);
   state.send(*follower.leader,
-             HeartbeatReply{.round = heartbeat.round, .promise = promise, .sent = state.now});
+             HeartbeatReply{.round = heartbeat.round,
+                            .promise = promise,
+                            .sent = state.now,
+                            .receiving = std::exchange(follower.receiving, false)});
 }
 
 // Of the answers that a pause has held up, only the newest counts.

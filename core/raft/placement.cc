@@ -35,10 +35,10 @@ const Progress* best_of(const State& state, const Leader& leader, const Qualifie
     const Fitness* said = fitness_of(state, progress);
     const Fitness fitness =
         said != nullptr ? *said : Fitness{.unreached = own_fitness(state).unreached};
-    // Writes wait while the successor catches up, so one that is still being sent old entries is
-    // the last choice.
+    // Writes wait while the successor catches up, so one that is still being sent old entries
+    // ranks low, whatever its priority and distance.
     const bool keeps_up = progress.next > state.commit_index;
-    return std::tuple(keeps_up, is_fit(state, progress, fitness), -std::int64_t{fitness.unreached},
+    return std::tuple(is_fit(state, progress, fitness), keeps_up, -std::int64_t{fitness.unreached},
                       fitness.priority, -(fitness.distance / kSameDistance), progress.match);
   };
   const Progress* best = nullptr;
@@ -121,12 +121,19 @@ bool is_much_nearer(const Fitness& other, Duration distance) {
   return distance > 2 * other.distance + 20ms;
 }
 
-enum class Advantage : std::uint8_t { kProcessor, kPriority, kDistance };
+enum class Advantage : std::uint8_t { kPaths, kProcessor, kPriority, kDistance };
 
 // Returns why the fit voter that says this should lead; nullopt if it is not clearly better.
 std::optional<Advantage> advantage_of(const State& state, const Leader& leader,
                                       const Fitness& other) {
   const Options& options = state.options;
+  // The clients of a follower behind a blocked path cannot write.
+  const auto is_blocked = [&](const ServerId& id) {
+    return state.blocked_paths.is_blocked(id, state.now);
+  };
+  if (std::ranges::any_of(state.configuration().voters, is_blocked) &&
+      other.unreached < own_fitness(state).unreached)
+    return Advantage::kPaths;
   const Duration lag = state.measurements.lag();
   // Some timers of a starved process are on time by chance. That must not undo the count so far.
   const Duration starved_lag = Measurements::kStarvedLag / (leader.was_starved ? 2 : 1);
@@ -142,6 +149,9 @@ std::optional<Advantage> advantage_of(const State& state, const Leader& leader,
 void move_to(State& state, Leader& leader, const Progress& rival, Advantage advantage) {
   const std::string& name = rival.peer.id.name();
   switch (advantage) {
+    case Advantage::kPaths:
+      return start_transfer(state, leader, rival, Transfer::Cause::kUnfit,
+                            "large messages do not get through to all voters");
     case Advantage::kProcessor:
       return start_transfer(state, leader, rival, Transfer::Cause::kUnfit,
                             "this process is short of processor time");

@@ -22,7 +22,8 @@ const Progress* best_successor(const State& state, const Leader& leader);
 // or if its disk is stalled while a quorum's disks are clearly faster.
 void hand_over_if_unfit(State& state, Leader& leader);
 // Starts a transfer if another voter has been clearly better for about twenty calls: this process
-// is starved, has a lower priority, or is far from the rest. Call with each round of pings.
+// has a blocked path, is starved, has a lower priority, or is far from the rest. Call with each
+// round of pings.
 void hand_over_if_outdone(State& state, Leader& leader);
 // A leader's own entries may queue before its links, which looks like distance. If they could
 // explain the round trip, the move begins as a trial: proposals wait until a round has crossed the

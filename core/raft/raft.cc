@@ -206,8 +206,10 @@ void Raft::on_follower_message(const Message& message, Leader& leader) {
     progress.being_repaired = process != nullptr && process->log_end_unknown;
   }
   progress.heard(state_.now);
-  if (const auto* reply = std::get_if<HeartbeatReply>(&message.body))
+  if (const auto* reply = std::get_if<HeartbeatReply>(&message.body)) {
+    if (reply->receiving) progress.data_heard = state_.now;
     return hear_round(state_, leader, progress, reply->round, reply->promise, reply->sent);
+  }
   progress.data_heard = state_.now;
   const auto heard_round = [&](const auto& reply) {
     hear_round(state_, leader, progress, reply.round, reply.promise, reply.sent);

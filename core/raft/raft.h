@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "core/raft/blockage.h"
 #include "core/raft/log_reads.h"
 #include "core/raft/snapshot.h"
 #include "core/raft/state.h"
@@ -56,6 +57,8 @@ class Raft {
   void persisted(WriteId id);
   // Call when the connection to the peer was lost: messages in flight may not have arrived.
   void peer_unreachable(const ServerId& peer);
+  // Call about once a second while a large message from the peer is arriving.
+  void message_grows(const ServerId& peer) { note_growing_message(state_, role_, peer); }
   // Call when a connection to or from the peer was given up because no data got through.
   void peer_timed_out(const ServerId& peer) { state_.blocked_paths.timed_out(peer, state_.now); }
 

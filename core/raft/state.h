@@ -193,6 +193,8 @@ struct Follower {
   std::optional<Freshness> fresh{};
   // While the end of the log is unknown: the entry up to which it must have this leader's log.
   std::optional<Index> known_end{};
+  // For the next HeartbeatReply.
+  bool receiving = false;
 };
 
 // Wants to lead: asks for pre-votes first (dissertation 9.6), then for votes.
@@ -286,6 +288,8 @@ struct Leader {
   bool distance_in_doubt = false;
   // In one of those rounds, this process was short of processor time.
   bool was_starved = false;
+  // Since when blocked paths have kept this leader from a quorum (blockage.h).
+  std::optional<Instant> blocked_since{};
   // When to update the member records next.
   Instant member_records_due{};
 };

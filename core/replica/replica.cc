@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "core/kv/store/entry_note.h"
+#include "core/raft/blockage.h"
 #include "core/raft/inspect/invariants.h"
 #include "core/raft/transfer.h"
 #include "core/replica/command_decoder.h"
@@ -59,7 +60,8 @@ Output Replica::step(Instant now, std::span<const Input> inputs) {
   if (state_.options.check_invariants) invariants.emplace(state_.raft);
 
   // A leader takes a step for each heartbeat.
-  if (state_.raft.is_leader()) {
+  if (const auto* leader = std::get_if<raft::Leader>(&state_.raft.role())) {
+    state_.pauses.follow_paths(raft::forwards_held_up_since(state_.raft.state(), *leader), now);
     state_.pauses.step(state_.now, now, 2 * state_.options.raft.heartbeat_interval,
                        state_.leader_wait());
   }

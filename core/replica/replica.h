@@ -82,6 +82,7 @@ class Replica {
   void take(const ClientGone& input) { requests_.client_gone(state_, input); }
   void take(const Persisted& input) { state_.raft.persisted(input.id); }
   void take(const PeerUnreachable& input);
+  void take(const PeerMessageGrows& input) { state_.raft.message_grows(input.peer); }
   void take(const PeerTimedOut& input) { state_.raft.peer_timed_out(input.peer); }
   void take(const PeerConnected& input) { state_.raft.connected(input.start); }
   void take(const PeerDisconnected& input) { state_.raft.disconnected(input.start); }

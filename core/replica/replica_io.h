@@ -96,6 +96,11 @@ struct PeerUnreachable {
   raft::ServerId peer;
 };
 
+// More bytes of a message from the peer have arrived, but no message has ended for a second.
+struct PeerMessageGrows {
+  raft::ServerId peer;
+};
+
 // A connection to or from the peer was given up, because this server's data did not get through.
 struct PeerTimedOut {
   raft::ServerId peer;
@@ -204,7 +209,7 @@ using Input =
                  PeerDisconnected, RefusedAsOutdated, DiskRoom, MemoryRoom, EntriesRead, Stopping,
                  SnapshotAsked, PurgeAsked, TrimAsked, ShrinkAsked, SnapshotSaved, SnapshotWritten,
                  SnapshotReceived, ClusterReplaced, SnapshotRetry, raft::DiskDamage, PeerDamaged,
-                 WallClock, CompressionJobDone, SmallestMemory, PeerTimedOut>;
+                 WallClock, CompressionJobDone, SmallestMemory, PeerTimedOut, PeerMessageGrows>;
 
 // --- Output -----------------------------------------------------------------------------------
 

@@ -172,6 +172,7 @@ void KjStream::received(ssize_t size_or_error, const uv_buf_t& where) {
   }
   const auto size = static_cast<std::size_t>(size_or_error);
   if (size > input_limit_bytes_) return break_off(disconnected("received more bytes than allowed"));
+  received_bytes_ += size;
   if (input_limit_bytes_ != kNoLimit) input_limit_bytes_ -= size;
 
   const bool direct = where.base < buffer_.data() || where.base >= buffer_.data() + kBufferBytes;

@@ -83,6 +83,7 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
   void lift_input_limit() { input_limit_bytes_ = kNoLimit; }
   // Returns whether the other side closed or broke the connection.
   bool ended_by_peer() const { return input_ended_ || socket_error_ != 0; }
+  std::uint64_t received_bytes() const { return received_bytes_; }
   // Returns whether the kernel has given the connection up, because its data did not get through.
   bool timed_out() const { return socket_error_ == UV_ETIMEDOUT; }
   // From now on, a write of fewer than `bytes` leaves only with a later, larger one.
@@ -135,6 +136,7 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
   std::function<void()> on_http_answer_;
   std::unique_ptr<TlsEngine> tls_;
   kj::Own<kj::PromiseFulfiller<bool>> handshake_;  // null unless connect_tls() waits
+  std::uint64_t received_bytes_ = 0;
   bool received_any_ = false;
   bool received_content_ = false;  // with TLS: any decrypted bytes
   std::string tls_problem_;

@@ -415,7 +415,15 @@ bool PeerReception::return_reply(const Bytes& frame) {
   return true;
 }
 
+bool PeerReception::take_growth() {
+  // Fewer bytes may be a call without messages.
+  constexpr std::uint64_t kLeastBytes = 1024;
+  const std::uint64_t before = std::exchange(counted_bytes_, stream_->received_bytes());
+  return !std::exchange(took_message_, false) && counted_bytes_ - before >= kLeastBytes;
+}
+
 void PeerReception::take_in(capnp::List<capnp::Data>::Reader frames) {
+  took_message_ = true;
   const PeerMembership& us = *context_.membership;
   const auto traffic = context_.traffic.find(sender_->peer.id);
   for (const auto frame : frames) {

@@ -41,6 +41,8 @@ class PeerReception {
 
   // Passes messages from the sender to the handler. Requires: the handshake is done.
   void take_in(capnp::List<capnp::Data>::Reader frames);
+  // Returns whether bytes of a message, but not its end, have arrived since the last call.
+  bool take_growth();
   // Sends a small message in the answer to a waiting call. Returns false if no call can take it.
   bool return_reply(const Bytes& frame);
 
@@ -89,6 +91,9 @@ class PeerReception {
   bool awaits_answer_ = false;
   // A damaged member has asked since await_question() last looked.
   bool was_asked_ = false;
+  // What had arrived at the last take_growth(), and whether a message has ended since.
+  std::uint64_t counted_bytes_ = 0;
+  bool took_message_ = false;
   bool ended_ = false;
   kj::Own<kj::PromiseFulfiller<void>> end_;
   kj::Promise<void> when_ended_ = nullptr;

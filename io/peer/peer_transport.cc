@@ -309,6 +309,16 @@ void PeerTransport::end_connections(const std::function<bool(const PeerHello&)>&
   }
 }
 
+std::vector<raft::ServerId> PeerTransport::take_growing_messages() {
+  std::vector<raft::ServerId> peers;
+  for (PeerReception* reception : context_.receptions) {
+    const auto& sender = reception->sender();
+    if (sender && !reception->for_heartbeats() && reception->take_growth())
+      peers.push_back(sender->peer.id);
+  }
+  return peers;
+}
+
 void PeerTransport::accept(const TcpAccept& into, bool never_tls) {
   UvSocketPointer socket = accept_socket(context_.port.loop(), into, context_.open_handles);
   if (!socket) return;

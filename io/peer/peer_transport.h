@@ -123,6 +123,9 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   // told why they are refused.
   void end_connections(const std::function<bool(const PeerHello&)>& unwelcome);
 
+  // Returns the peers of whose large messages more bytes have arrived since the last call.
+  std::vector<raft::ServerId> take_growing_messages();
+
   // Ends all connections. After this only `closed` is called, when the loop holds no handle of the
   // transport.
   void close(std::function<void()> closed);

@@ -253,6 +253,8 @@ void Node::tick() {
   // The removal of this server was logged when it happened.
   if (!removed()) log_.report_no_leader(no_leader(), raft());
   clock_.tick();
+  for (raft::ServerId& peer : peers_.take_growing_messages(now))
+    take(PeerMessageGrows{std::move(peer)});
   snapshots_.retry_postponed();
   if (!files_.are_missing()) shrinker_.tick(now);
 }

@@ -78,6 +78,12 @@ void NodePeers::send(const raft::Message& message) {
   transport_.send(message);
 }
 
+std::vector<raft::ServerId> NodePeers::take_growing_messages(Instant now) {
+  if (now < growth_due_) return {};
+  growth_due_ = now + 1s;
+  return transport_.take_growing_messages();
+}
+
 void NodePeers::found(const raft::ServerId& member, const std::string& address) {
   if (transport_.connected(member)) return;
   if (book_.found(raft(), member, address)) update_transport();

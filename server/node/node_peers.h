@@ -27,6 +27,8 @@ class NodePeers {
   void durable(raft::WriteId id);
   void send(const raft::Message& message);
 
+  // Returns the peers whose large messages are growing, at most once a second.
+  std::vector<raft::ServerId> take_growing_messages(Instant now);
   // Records that `member` answers at this address, which no configuration lists.
   void found(const raft::ServerId& member, const std::string& address);
   // Records that the peer has said that this server was removed.
@@ -42,6 +44,7 @@ class NodePeers {
   PeerBook book_;
   raft::SharedConfiguration followed_;  // by the transport
   DeferredMessages deferred_;
+  Instant growth_due_{};
   // The committed configuration and the leader when connections of removed members were last ended.
   raft::Index ended_up_to_;
   std::optional<raft::KnownLeader> ended_under_;

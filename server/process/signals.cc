@@ -10,6 +10,7 @@
 #include "io/system/last_word.h"
 #include "server/process/exit_codes.h"
 #include "server/process/service_manager.h"
+#include "server/process/stop_limit.h"
 
 namespace anchor::server {
 namespace {
@@ -57,6 +58,8 @@ Signals::Signals(uv_loop_t* loop, bool ends_with_terminal, Log& log, Handlers ha
       interrupt_(loop, SIGINT, [this] { on_terminate(SIGINT); }),
       hangup_(loop, SIGHUP, [this] { on_hangup(); }),
       after_hangup_(loop, [this] { end_or_reload(); }) {
+  limit_stop_from(SIGTERM);
+  limit_stop_from(SIGINT);
   std::signal(SIGPIPE, SIG_IGN);
   // A write beyond the limit on file sizes then fails like any other write.
   std::signal(SIGXFSZ, SIG_IGN);

@@ -3,10 +3,13 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <csignal>
 #include <string_view>
 #include <tuple>
+#include <utility>
 
+#include "io/system/last_word.h"
 #include "server/process/exit_codes.h"
 
 namespace anchor::server {
@@ -20,14 +23,31 @@ void end_overdue_stop(int /*signal*/) {
   pollfd output{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
   if (::poll(&output, 1, 0) == 1)
     std::ignore = ::write(STDERR_FILENO, kMessage.data(), kMessage.size());
+  io::leave_last_word({.code = kExitFailed});
   ::_exit(kExitFailed);
+}
+
+// The handler of the loop, which is the same for each signal.
+std::atomic<void (*)(int)> loops_handler = nullptr;
+
+void limit_stop_and_tell_loop(int signal) {
+  limit_stop();
+  loops_handler.load()(signal);
 }
 
 }  // namespace
 
 void limit_stop() {
   std::signal(SIGALRM, end_overdue_stop);
-  ::alarm(static_cast<unsigned>(kLongestStop.count()));
+  const unsigned left = ::alarm(static_cast<unsigned>(kLongestStop.count()));
+  if (left != 0) ::alarm(left);
+}
+
+void limit_stop_from(int signal) {
+  struct sigaction action{};
+  ::sigaction(signal, nullptr, &action);
+  loops_handler = std::exchange(action.sa_handler, limit_stop_and_tell_loop);
+  ::sigaction(signal, &action, nullptr);
 }
 
 }  // namespace anchor::server

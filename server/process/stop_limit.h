@@ -12,8 +12,11 @@ inline constexpr std::chrono::seconds kLongestStop = 28s;
 // The drain takes up to 10 s after the handover, and the rest is for closing the files.
 inline constexpr Duration kLongestHandOver = 12s;
 
-// Ends the process after kLongestStop, even if a stalled disk blocks the loop. Like a crash, that
-// loses no acknowledged write.
+// Ends the process kLongestStop after the first call. Like a crash, that loses no acknowledged
+// write.
 void limit_stop();
+// Lets the signal do that, even if a stalled disk blocks the loop. Requires: the loop has begun to
+// watch the signal, and this was not called for it since.
+void limit_stop_from(int signal);
 
 }  // namespace anchor::server

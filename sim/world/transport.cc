@@ -87,11 +87,24 @@ void Transport::post(Node& from, Node& to, const raft::Message& message, const B
   auto deliveries =
       state_.network.send(from.number, to.number, frame, state_.now(), from.is_copy, overtakes);
   if (deliveries.empty()) ends(Fate::kLost);
+  if (limited && !overtakes && !deliveries.empty()) tell_growth(from, to, deliveries.front());
   for (Delivery& each : deliveries) {
     const Instant arrives = each.at;
     state_.timeline.at(arrives, [this, &from, &to, sender = from.start,
                                  delivery = std::move(each)] {
       arrive(from, to, sender, delivery, state_.network.alive(from.number, to.number, delivery));
+    });
+  }
+}
+
+// The receiver notices the bytes of a message that occupies a thin link for seconds.
+void Transport::tell_growth(const Node& from, Node& to, const Delivery& delivery) {
+  const Bandwidth bandwidth = state_.network.speed(from.number, to.number).bandwidth;
+  const Instant begins = delivery.at - bandwidth.time_for(delivery.frame.size());
+  for (Instant at = std::max(begins, state_.now()) + 1s; at < delivery.at; at += 1s) {
+    state_.timeline.at(at, [this, &from, &to, delivery] {
+      if (to.up() && state_.network.alive(from.number, to.number, delivery))
+        state_.give(to, PeerMessageGrows{from.id});
     });
   }
 }

@@ -48,6 +48,7 @@ class Transport {
     Instant since;
   };
 
+  void tell_growth(const Node& from, Node& to, const Delivery& delivery);
   bool is_blocked(Node& from, Node& to, std::uint64_t bytes, bool overtakes);
   void end_blockages();
   bool has_second_connection(const Node& sender, const raft::Peer& to) const;

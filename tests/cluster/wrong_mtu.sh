@@ -43,7 +43,7 @@ follows_other_than() { [[ $(status_of "$1" .leader_id) == n[^$2] ]]; }
 health_has() { grep -qE "$1" <(ANCHOR_ENDPOINTS=$endpoints "$programs/anchorctl" cluster health); }
 own_verdict_has() { [[ $(status_of "$1" .diagnosis.verdict) == *"$2"* ]]; }
 
-# start_cluster SIZE: sets `leader` and `followers`.
+# start_cluster SIZE: sets `leader`, `term` and `followers`.
 start_cluster() {
   local n peers
   mount -t tmpfs none /run
@@ -67,6 +67,7 @@ start_cluster() {
   for n in $(seq "$1"); do await writes "$n"; done
   leader=$(status_of 1 .leader_id)
   leader=${leader#n}
+  term=$(status_of "$leader" .term)
   mapfile -t followers < <(seq "$1" | grep -vx "$leader")
 }
 
@@ -93,6 +94,8 @@ expect_recovery() {
   local n
   await health_has "drops large packets"
   for n; do await own_verdict_has "$n" "drops large packets"; done
+  sleep 5
+  [[ $# == 3 || $(status_of "$leader" .term) == "$term" ]] || fail "the leader has not stayed"
   for n; do nsenter "--net=/run/netns/n$n" nft flush ruleset; done
   for n; do await writes "$n"; done
 }
@@ -116,7 +119,8 @@ case $3 in
     ;;
   voter_down)
     start_cluster 3
-    kill -KILL "${pids[followers[1]]}"
+    kill "${pids[followers[1]]}"
+    wait "${pids[followers[1]]}"
     block "${followers[0]}" "$leader"
     expect_recovery "$leader" "${followers[0]}"
     ;;

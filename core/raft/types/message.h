@@ -149,11 +149,13 @@ struct Heartbeat {
   friend bool operator==(const Heartbeat&, const Heartbeat&) = default;
 };
 
-// The fields are those of AppendAccepted.
 struct HeartbeatReply {
+  // As in AppendAccepted.
   Round round;
   Duration promise{};
   Instant sent{};
+  // More bytes of a large message from the leader have arrived since the last reply.
+  bool receiving = false;
 
   friend bool operator==(const HeartbeatReply&, const HeartbeatReply&) = default;
 };

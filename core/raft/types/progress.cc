@@ -35,6 +35,8 @@ std::uint64_t Progress::bytes_in_flight() const {
 void Progress::heard(Instant now) {
   if (auto* sending = std::get_if<SendSnapshot>(&state); sending != nullptr && !answers(now))
     sending->returned = now;
+  // A silence of all its connections says nothing about the one for entries.
+  if (!answers(now)) data_heard += now - last_heard;
   last_heard = now;
 }
 

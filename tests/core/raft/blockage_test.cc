@@ -14,6 +14,8 @@ namespace {
 
 constexpr Options kPinging{.ping_interval = 1s};
 constexpr Duration kStep = 50ms;
+// Enough for a leader to ask its followers, and to decide.
+constexpr Duration kDecision = 3100ms;
 
 // Both followers answer all small messages for this time, and answer pings with `pong`.
 void pass_with(Server& server, Duration time, Pong pong = {}) {
@@ -45,32 +47,33 @@ void time_out(Server& server, std::initializer_list<int> peers) {
 TEST(Blockage, LeaderStepsDownIfItsDataReachesNoQuorum) {
   Server leader = settled_leader();
   time_out(leader, {2});
-  pass_with(leader, 2s);
+  pass_with(leader, kDecision);
   ASSERT_TRUE(leader.leads());
   time_out(leader, {3});
-  pass_with(leader, 2 * kStep);
+  pass_with(leader, kDecision);
   EXPECT_FALSE(leader.leads());
   EXPECT_TRUE(own_fitness(leader.raft().state()).rests);
 }
 
 TEST(Blockage, LeaderStepsDownIfFollowersSayThatTheirDataDoesNotReachIt) {
   Server leader = settled_leader();
-  pass_with(leader, 2s, {.blocked_for = BlockedPaths::kLasts - 1s});
+  pass_with(leader, 2s + kDecision, {.blocked_for = BlockedPaths::kLasts - 1s});
   EXPECT_FALSE(leader.leads());
 }
 
 TEST(Blockage, OldFindingsDeposeNoLeader) {
   Server leader = settled_leader();
-  pass_with(leader, 2s, {.blocked_for = 5s});
+  pass_with(leader, 2s + kDecision, {.blocked_for = 5s});
   EXPECT_TRUE(leader.leads());
 }
 
 TEST(Blockage, LeaderStaysIfNoOtherVoterReachesQuorum) {
   Server leader = settled_leader();
   const Pong equally_blocked{.fitness = {.distance = Fitness::kLongest}};
-  pass_with(leader, 2s, equally_blocked);
   time_out(leader, {2, 3});
-  pass_with(leader, 2s, equally_blocked);
+  // The followers learn of the finding with their next pings.
+  pass_with(leader, 1s);
+  pass_with(leader, 10s, equally_blocked);
   EXPECT_TRUE(leader.leads());
 }
 
@@ -86,7 +89,8 @@ TEST(Blockage, AnswersToPingsTellOnlyOwnFindings) {
 TEST(Blockage, ReplacedLeaderVotesImmediatelyAndCampaignsLater) {
   Server server = settled_leader();
   time_out(server, {2, 3});
-  pass_with(server, 2s);
+  pass_with(server, kDecision + 1500ms);
+  ASSERT_FALSE(server.leads());
   EXPECT_TRUE(server.take<RequestVote>().empty());
   server.hear(2, server.term(),
               RequestVote{.campaign_term = server.term().next(),
@@ -114,7 +118,8 @@ TEST(Blockage, RepeatedReplacementsBackOff) {
     server.hear(2, next, VoteReply{next, /*pre_vote=*/false, /*granted=*/true});
     ASSERT_TRUE(server.leads());
     const Instant again = until_replaced();
-    EXPECT_EQ(again - replaced, pause);
+    EXPECT_GE(again - replaced, pause);
+    EXPECT_LE(again - replaced, pause + kDecision);
     replaced = again;
   }
 }

@@ -121,7 +121,7 @@ void randomise(Heartbeat& heartbeat) {
   heartbeat.timeout = static_cast<int>(draw_below(60'000)) * 1ms;
 }
 void randomise(HeartbeatReply& reply) {
-  randomise_all(reply.round, reply.promise, reply.sent);
+  randomise_all(reply.round, reply.promise, reply.sent, reply.receiving);
 }
 void randomise(Ping& ping) {
   randomise(ping.sent);

@@ -174,7 +174,7 @@ TEST(Heartbeats, KeepLeaderInOfficeButAcknowledgeNothing) {
 TEST(Heartbeats, DoNotKeepLeaderWhoseEntriesAreStuck) {
   Server leader(Start{});
   make_established_leader(leader);
-  answer_only_heartbeats(leader, 11s);
+  answer_only_heartbeats(leader, 14s);
   EXPECT_FALSE(leader.leads());
 }
 
