@@ -7,6 +7,7 @@
 #include <functional>
 #include <utility>
 
+#include "io/storage/disk_reserve.h"
 #include "io/storage/log_database.h"
 
 namespace anchor::io {
@@ -130,6 +131,9 @@ Result<OpenedLogStore> DamagedDirectory::finish(const DataDirectory& directory) 
   } else {
     const auto& [mends, doubt] = std::get<repair::Mended>(outcome);
     opening.mends = mends;
+    std::uint64_t bytes = 0;
+    for (const auto& [index, record] : mends.records) bytes += record.size();
+    make_room_for_start(path_, bytes);
     // A single server's next start must report the commit if this one fails before it does.
     if (doubt && (doubt->timed_out || repair_->damage().alone())) {
       if (const auto noted = directory.write_file_durably(kUnconfirmedCommitFile, {}); !noted)

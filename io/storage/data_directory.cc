@@ -202,7 +202,7 @@ bool DataDirectory::is_at_its_path() const {
   return !lock_.of_directory.is_lost();
 }
 
-Result<void> DataDirectory::lock_again() {
+Result<void> DataDirectory::lock_again(const File& database) {
   if (is_at_its_path()) {
     const auto locked = lock_file();
     return locked ? Result<void>() : plain_error(locked.error());
@@ -212,11 +212,17 @@ Result<void> DataDirectory::lock_again() {
     return failure(path_ + " was on a volume mounted at " + mount_point_ +
                    ", and would now be on that at " + now + ": restore the mounts");
   }
+  const auto check_files = [&] {
+    const bool was_moved_back = !FilePlace(database, path_of(kDatabaseFile)).is_lost();
+    return was_moved_back ? Result<void>() : check_no_server_files(path_);
+  };
   // The first check leaves another server's directory untouched, and the second has the lock.
-  if (Result<void> vacant = check_no_server_files(path_); !vacant) return vacant;
+  if (Result<void> usable = check_files(); !usable) return usable;
+  // This process still holds the lock of a directory that has returned.
+  std::erase_if(abandoned_, [&](const File& old) { return !FilePlace(old, path_).is_lost(); });
   auto opened = open(path_);
   if (!opened) return plain_error(opened.error());
-  if (Result<void> vacant = check_no_server_files(path_); !vacant) return vacant;
+  if (Result<void> usable = check_files(); !usable) return usable;
   const std::lock_guard guard(*mutex_);
   abandoned_.push_back(std::exchange(lock_, std::move(opened->lock_)).directory);
   return {};

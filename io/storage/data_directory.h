@@ -80,8 +80,8 @@ class DataDirectory {
   // Returns whether the file LOCK has vanished, alone or with the directory.
   bool lock_is_lost() const { return lock_.of_file.is_lost(); }
   // Creates and locks the directory again. Refuses a path that is on another volume now, and
-  // another directory that is in use or has a server's files.
-  Result<void> lock_again();
+  // another directory that is in use or has a server's files, unless it has the open `database`.
+  Result<void> lock_again(const File& database);
   // Notes where the open database is, if the files have moved without their directory.
   void follow_moved(const File& database);
   // Marks the old directories that lock_again() and follow_moved() have found, so that no

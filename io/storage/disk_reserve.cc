@@ -5,7 +5,9 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <filesystem>
 #include <limits>
+#include <system_error>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -13,6 +15,7 @@
 #include "io/loop/uv_support.h"
 #include "io/storage/disk_snapshot_files.h"
 #include "io/storage/file.h"
+#include "io/storage/write_ahead_format.h"
 
 namespace anchor::io {
 namespace {
@@ -21,6 +24,10 @@ namespace {
 // room_for_reserve() is free without it. In between, nothing changes.
 std::uint64_t little(std::uint64_t reserve_bytes) {
   return reserve_bytes / 4;
+}
+
+std::string reserve_path(const std::string& directory) {
+  return directory + "/reserve";
 }
 
 constexpr std::uint64_t kNever = std::numeric_limits<std::uint64_t>::max();
@@ -49,9 +56,26 @@ std::uint64_t fitting_reserve(const std::string& directory, std::uint64_t bytes)
   return volume ? std::min(bytes, volume->total / 4) : bytes;
 }
 
+void release_reserve(const std::string& directory) {
+  ::unlink(reserve_path(directory).c_str());
+}
+
+void make_room_for_start(const std::string& directory, std::uint64_t bytes) {
+  const auto size_of = [](const std::string& path) -> std::uint64_t {
+    std::error_code missing;
+    const std::uintmax_t size = std::filesystem::file_size(path, missing);
+    return missing ? 0 : size;
+  };
+  // A start moves the write-ahead file into the database, where records take up to twice the space.
+  const std::uint64_t moved = 2 * size_of(directory + "/" + std::string(wal::kFileName));
+  const std::uint64_t usual = std::max(little(size_of(reserve_path(directory))), moved);
+  const Result<VolumeBytes> volume = volume_of(directory);
+  if (volume && volume->free < usual + bytes) release_reserve(directory);
+}
+
 DiskReserve::DiskReserve(const std::string& directory, std::uint64_t bytes)
     : directory_(directory),
-      path_(directory + "/reserve"),
+      path_(reserve_path(directory)),
       bytes_(fitting_reserve(directory, bytes)) {
   const Result<std::optional<File>> file = File::open_if_exists(path_, O_RDONLY);
   if (!file || !*file) return;

@@ -37,6 +37,12 @@ inline std::uint64_t room_for_reserve(std::uint64_t reserve_bytes) {
   return reserve_bytes + reserve_bytes / 2;
 }
 
+// Deletes the reserve file of DiskReserve, which creates it again when there is room.
+void release_reserve(const std::string& directory);
+// Does so if the disk is nearly full, or would be after a start has written `bytes` beyond its
+// usual writes. Call before those writes, since no DiskReserve exists yet.
+void make_room_for_start(const std::string& directory, std::uint64_t bytes = 0);
+
 // Reserves disk space with a file that has no other use. When the rest of the disk is nearly full,
 // the file is deleted, and its space serves operations that free more: deletes, and the compaction
 // of the log after a snapshot. The file is created again when there is plenty of free space.

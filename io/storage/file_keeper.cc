@@ -111,7 +111,8 @@ Result<void> FileKeeper::check() {
 
 Result<void> FileKeeper::write_again() {
   directory_.follow_moved(store_.database_file());
-  Result<void> done = directory_.lock_is_lost() ? directory_.lock_again() : Result<void>();
+  Result<void> done =
+      directory_.lock_is_lost() ? directory_.lock_again(store_.database_file()) : Result<void>();
   // A crash must not leave the database without them.
   if (done) done = guards_.write_missing_files();
   if (done) {

@@ -615,8 +615,13 @@ Result<void> LogStore::renew_files() {
   copy_ = *std::move(copy);
   // A write to the database that fails ends the process, whose memory may have the last copy.
   constexpr std::uint64_t kRoom = 2 * wal::kLargestFileBytes;
-  if (const auto volume = volume_of(directory_); write_ahead_ && volume && volume->free < kRoom)
+  if (const auto volume = volume_of(directory_); write_ahead_ && volume && volume->free < kRoom) {
+    // An operator may have moved the log back.
+    const bool has_log = postponed_.empty() && database_.is_open() && !database_is_lost() &&
+                         !FilePlace(write_ahead_->file()).is_lost();
+    if (has_log) return {};
     return failure("the log needs " + std::to_string(kRoom) + " bytes of free disk space");
+  }
   Result<void> done = write_log(postponed_);
   if (!done) return done;
   postponed_.clear();

@@ -4,6 +4,8 @@
 #include <system_error>
 #include <vector>
 
+#include "io/storage/disk_reserve.h"
+
 namespace anchor::io {
 namespace {
 
@@ -43,6 +45,8 @@ Result<std::string> replace_state(const DataDirectory& directory,
                                   const std::function<Result<void>(const std::string&)>& fill) {
   const std::filesystem::path unfinished = directory.path_of(kUnfinishedReplacement);
   std::string kept = unused_path(directory.path_of(kKeptPrefix), 1);
+  // The old files stay, so the disk must hold the data twice.
+  release_reserve(directory.path());
   Result<void> done = fill(unfinished);
   std::error_code error;
   // The directory's own lock file stays.

@@ -1,7 +1,9 @@
 #include "server/start/repairer.h"
 
+#include <cstdint>
 #include <utility>
 
+#include "io/storage/disk_reserve.h"
 #include "server/process/log_events.h"
 #include "server/process/system.h"
 #include "server/start/start_errors.h"
@@ -15,6 +17,13 @@ constexpr Duration kQuestionTimeout = 3s;
 constexpr Duration kChunkTimeout = 30s;
 // A repair that lasts is logged after this time, and then once a minute.
 constexpr Duration kFirstReport = 3s;
+
+// Returns the disk space that the answer may need, with the snapshot that it offers.
+std::uint64_t bytes_to_store(const repair::Answer& answer) {
+  std::uint64_t bytes = answer.snapshot ? answer.snapshot->size_bytes : answer.chunk.size();
+  for (const raft::Entry& entry : answer.entries) bytes += raft::entry_bytes(entry);
+  return bytes;
+}
 
 }  // namespace
 
@@ -80,7 +89,10 @@ void Repairer::step() {
 void Repairer::take_answer(Result<repair::Answer> answer) {
   if (over_) return;
   opener_.lane().run(
-      [this, answer = std::move(answer)] { damaged_->repair().answered(boottime_now(), answer); },
+      [this, answer = std::move(answer)] {
+        if (answer) io::make_room_for_start(server().directory.path(), bytes_to_store(*answer));
+        damaged_->repair().answered(boottime_now(), answer);
+      },
       [this] { step(); });
 }
 

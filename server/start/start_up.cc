@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/codec/joining_codec.h"
+#include "io/storage/disk_reserve.h"
 #include "io/storage/state_replacement.h"
 #include "io/storage/stopped_member.h"
 #include "server/process/log_files.h"
@@ -66,6 +67,7 @@ class Starter {
         if (!certificates) return std::unexpected(certificates.error());
         certificates_.emplace(*std::move(certificates));
       }
+      if (!plan.steps.empty()) io::make_room_for_start(directory_.path());
       for (const start::Step step : plan.steps) {
         if (const auto done = carry_out(step, plan); !done)
           return std::unexpected(exit_for(done.error()));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <optional>
 #include <string>
@@ -91,10 +92,55 @@ TEST(FullDisk, EndsServerWhichCanRestartOnceSpaceIsFreed) {
 
   ASSERT_TRUE(disk.resize("64m"));
   cluster[0].start();
-  ASSERT_TRUE(cluster.wait_until_ready());
+  ASSERT_TRUE(cluster.wait_until_ready()) << cluster[0].output();
   EXPECT_EQ(cluster[0].get("/kv/after")->body, "1");
   EXPECT_TRUE(cluster.wait_until_equal());
   cluster[0].kill();
+}
+
+TEST(FullDisk, StartUsesReserve) {
+  Cluster cluster(1);
+  Node& node = cluster[0];
+  const io::SmallDisk disk(node.data_directory(), "100m");
+  if (!disk.mounted()) GTEST_SKIP() << "a file system cannot be mounted here";
+  ASSERT_TRUE(cluster.start({"--disk-reserve", "16MiB"}));
+  const std::string value = random_value(30 << 10);
+  ASSERT_EQ(node.put("/kv/key", value).value().status, 200);
+  node.kill();
+  std::ofstream(node.data_directory() + "/others")
+      << std::string(std::filesystem::space(node.data_directory()).available, 'x');
+  node.start({"--disk-reserve", "16MiB"});
+  EXPECT_TRUE(eventually([&] {
+    const auto answer = node.get("/kv/key");
+    return answer && answer->body == value;
+  })) << node.output();
+  node.kill();
+}
+
+TEST(FullDisk, ServerContinuesInDirectoryThatIsMovedBack) {
+  Cluster cluster(1);
+  const io::SmallDisk disk(cluster.path_of(""), "64m");
+  if (!disk.mounted()) GTEST_SKIP() << "a file system cannot be mounted here";
+  Node& node = cluster[0];
+  const std::string own = node.data_directory();
+  const std::string moved = cluster.path_of("moved");
+  node.start({"--disk-reserve", "0"});
+  ASSERT_TRUE(cluster.wait_until_ready());
+  std::ofstream(cluster.path_of("others"))
+      << std::string(std::filesystem::space(own).available - (4 << 20), 'x');
+  std::filesystem::rename(own, moved);
+  ASSERT_TRUE(node.logs("cannot write the vanished files")) << node.output();
+  node.pause();
+  std::filesystem::remove_all(own);
+  std::filesystem::rename(moved, own);
+  node.resume();
+  ASSERT_TRUE(eventually([&] { return node.put("/kv/key", "1").value().status == 200; }))
+      << node.output();
+  node.kill();
+  node.start({"--disk-reserve", "0"});
+  ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
+  EXPECT_EQ(node.get("/kv/key").value().body, "1");
+  node.kill();
 }
 
 // The volume of a container can be smaller than the default reserve.

@@ -47,6 +47,15 @@ TEST_F(Reserve, IsCreatedWhenDiskHasEnoughSpace) {
   EXPECT_FALSE(reserve.look().short_of_disk);
 }
 
+TEST_F(Reserve, IsReleasedForStartOnlyIfThatNeedsTheSpace) {
+  ASSERT_FALSE(DiskReserve(directory_.path(), kReserve).look().short_of_disk);
+  leave(kReserve / 2);
+  make_room_for_start(directory_.path());
+  EXPECT_TRUE(kept());
+  make_room_for_start(directory_.path(), kReserve / 2);
+  EXPECT_FALSE(kept());
+}
+
 TEST_F(Reserve, IsReleasedWhenDiskIsNearlyFull) {
   DiskReserve reserve(directory_.path(), kReserve);
   reserve.look();

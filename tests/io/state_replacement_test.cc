@@ -50,6 +50,15 @@ TEST_F(StateReplacementTest, KeepsOldFilesInFolder) {
   EXPECT_EQ(files(), replaced_);
 }
 
+TEST_F(StateReplacementTest, NewFilesGetSpaceOfReserve) {
+  ASSERT_TRUE(directory_.write_file_durably("reserve", {}));
+  EXPECT_TRUE(replace_state(directory_, [this](const std::string& path) {
+    EXPECT_FALSE(has_entry(directory_.path(), "reserve"));
+    write_files(path, "new");
+    return Result<void>();
+  }));
+}
+
 TEST_F(StateReplacementTest, FailureOrEarlyCrashLeavesOldFiles) {
   write_files(path_, "old");
   const std::set<std::string> before = files();
