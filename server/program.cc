@@ -6,6 +6,7 @@
 #endif
 
 #include <iostream>
+#include <optional>
 #include <string>
 #include <thread>
 #include <utility>
@@ -82,7 +83,8 @@ void resolve_listed_urls(Options& options, Duration patience) {
   if (!adopted) options.first_start_error = adopted.error().message + "; make them the same";
 }
 
-int run_server(Options options, const RunHooks& hooks) {
+// Returns the exit code, or nullopt if the server must start again.
+std::optional<int> run_once(Options options, const RunHooks& hooks) {
   hold_back_hangups();
   explain_failed_reads();
   io::report_crashing_entries("anchor");
@@ -112,10 +114,19 @@ int run_server(Options options, const RunHooks& hooks) {
     log.warn("--name is " + options.id + ", but this member keeps the name " + begun->id);
     options.id = begun->id;
   }
-  const bool ran = Server(options, std::move(*begun), memory, log).run(hooks.listening);
-  if (!ran) return kExitFailed;
+  {
+    Server server(options, std::move(*begun), memory, log);
+    if (!server.run(hooks.listening)) return kExitFailed;
+    if (server.starts_again()) return std::nullopt;
+  }
   log.info("stopped");
   return 0;
+}
+
+int run_server(const Options& options, const RunHooks& hooks) {
+  std::optional<int> code = run_once(options, hooks);
+  while (!code) code = run_once(options, {});
+  return *code;
 }
 
 }  // namespace

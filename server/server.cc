@@ -60,10 +60,7 @@ PeerAdmission::Handlers Server::peer_handlers() {
                               const auto& reply) { phase_->answer_repair(question, reply); },
       .standing = [this] { return phase_->standing(); },
       .members = [this] { return phase_ ? phase_->members() : nullptr; },
-      .outdated =
-          [this](const auto& refusal) {
-            unconfirmed_->refused_as_outdated(node_->raft().state(), refusal);
-          },
+      .outdated = [this](const auto& refusal) { return ask_again(refusal); },
       .shuts_down = [this] { return shutdown_.begun(); },
       .accepts_hosts = [this] { return tls_.certificates().accepts_hosts(); }};
 }
@@ -385,6 +382,17 @@ void Server::become_member(ResumeMember member) {
                                                phase_context().is_placed_by_operator(), *node_,
                                                admission_, transport_, log_);
   if (member.may_have_moved) addresses_->register_address();
+}
+
+// Closes without a drain: with its short log, this member must give no further vote.
+bool Server::ask_again(const std::string& refusal) {
+  if (!unconfirmed_->explains(node_->raft().state(), refusal)) return false;
+  if (!shutdown_.begun()) {
+    starts_again_ = true;
+    shutdown_.begin();
+  }
+  shutdown_.close();
+  return true;
 }
 
 // --- Shutdown -----------------------------------------------------------------------------------

@@ -40,6 +40,8 @@ class Server {
   // Runs the server until a signal ends it. Calls `listening` once peers and clients can connect.
   // Returns false if it cannot listen, after printing why.
   bool run(const std::function<void()>& listening);
+  // Returns whether run() has ended so that a new start can repair the data directory.
+  bool starts_again() const { return starts_again_; }
 
  private:
   PeerAdmission::Handlers peer_handlers();
@@ -65,6 +67,7 @@ class Server {
   PhaseContext phase_context();
   void advance_phase();
   void become_member(ResumeMember member);
+  bool ask_again(const std::string& refusal);
 
   // --- Shutdown ---
   bool hand_over(Shutdown::Done done);
@@ -95,6 +98,7 @@ class Server {
   std::unique_ptr<Node> node_;
   std::unique_ptr<AddressChange> addresses_;
   std::optional<UnconfirmedCommit> unconfirmed_;
+  bool starts_again_ = false;
   std::optional<RecordKeeper> record_;  // empty if the record is off, or has not begun
   Sampler sampler_{loop_.get(), clients_, memory_, log_, sampler_handlers()};
   Turns turns_;

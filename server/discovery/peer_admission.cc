@@ -243,8 +243,9 @@ void PeerAdmission::on_start_refused(const io::PeerHello& peer, raft::StartRefus
     return peer_failures_.warn_once(who, who + " refuses this server: " + refusal.reason);
   }
   if (outdated) {
-    if (refusal.lacks_only_entries)
-      handlers_.outdated(who + " refuses this server: " + refusal.reason);
+    if (refusal.lacks_only_entries &&
+        handlers_.outdated(who + " refuses this server: " + refusal.reason))
+      return;
     exit_with(
         log_, kExitIdentity,
         options_.dir + " is an older copy of the data directory of " + id_ + ": " + who +

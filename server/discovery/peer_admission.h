@@ -31,8 +31,8 @@ class PeerAdmission final : public io::PeerTransportHandler {
     std::function<Standing()> standing;
     std::function<raft::SharedConfiguration()> members;
 
-    // Called before the process ends because its log lacks acknowledged entries.
-    std::function<void(const std::string& refusal)> outdated;
+    // Called if the log lacks acknowledged entries. Unless it returns true, the process ends.
+    std::function<bool(const std::string& refusal)> outdated;
     std::function<bool()> shuts_down;
     // Returns whether a certificate may identify a member by its host.
     std::function<bool()> accepts_hosts;

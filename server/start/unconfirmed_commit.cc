@@ -6,17 +6,18 @@
 
 namespace anchor::server {
 
-void UnconfirmedCommit::refused_as_outdated(const raft::State& state,
-                                            const std::string& refusal) const {
-  if (!at_start_ || !directory_.is_at_its_path()) return;
+bool UnconfirmedCommit::explains(const raft::State& state, const std::string& refusal) {
+  if (is_stored_) return true;
+  if (!at_start_ || !directory_.is_at_its_path()) return false;
   exit_unless_stored(log_, directory_.write_file_durably(io::kUnconfirmedCommitFile, {}));
   auto files = io::SnapshotFiles::open(directory_.path());
   exit_unless_stored(log_, files ? repair::store_known_loss(*files, state.cluster_id, state.start)
                                  : std::unexpected(files.error()));
-  exit_with(log_, kExitFailed,
-            refusal +
-                ". This server has dropped an incomplete last commit earlier. Start it again: it "
-                "then asks the others for the missing entries");
+  is_stored_ = true;
+  log_.warn(refusal +
+            ". This server has dropped an incomplete last commit earlier; starting again to ask "
+            "the others for the missing entries");
+  return true;
 }
 
 }  // namespace anchor::server

@@ -17,15 +17,16 @@ class UnconfirmedCommit {
   UnconfirmedCommit(const io::DataDirectory& directory, Log& log)
       : directory_(directory), log_(log) {}
 
-  // Call when a member refuses this one for its short log. Ends the process if the commit may
-  // explain that.
-  void refused_as_outdated(const raft::State& state, const std::string& refusal) const;
+  // Call when a member refuses this one for its short log. Returns whether the commit may explain
+  // that. The loss is then stored, and the server must close and start again.
+  bool explains(const raft::State& state, const std::string& refusal);
 
  private:
   const io::DataDirectory& directory_;
   Log& log_;
   // The others judge a process by the log with which it has started.
   const bool at_start_ = io::has_entry(directory_.path(), io::kUnconfirmedCommitFile);
+  bool is_stored_ = false;
 };
 
 }  // namespace anchor::server

@@ -85,14 +85,10 @@ TEST(LastCommit, ServerAsksAgainIfDroppedCommitWasAcknowledged) {
   damaged.start({"--torn-commit-grace", "1s"});
   ASSERT_TRUE(damaged.logs("member of a cluster", earlier)) << damaged.output();
   for (Node* other : cluster.others(damaged)) other->start();
-  EXPECT_EQ(damaged.wait(), Ended{.exit_code = 1}) << damaged.output();
-  // The loss is certain now, so the grace period does not end the wait.
-  for (Node* other : cluster.others(damaged)) other->kill();
-  damaged.start({"--torn-commit-grace", "1s"});
-  ASSERT_TRUE(status_has(damaged, "it was acknowledged")) << damaged.output();
-  for (Node* other : cluster.others(damaged)) other->start();
+  ASSERT_TRUE(damaged.logs("starting again to ask", earlier)) << damaged.output();
   ASSERT_TRUE(cluster.wait_until_ready()) << damaged.output();
   EXPECT_EQ(damaged.get("/kv/last").value().body, "<acknowledged>");
+  EXPECT_EQ(damaged.terminate(), Ended{.exit_code = 0});
 }
 
 TEST(LastCommit, EachStartAsksUntilServerHasCaughtUp) {
