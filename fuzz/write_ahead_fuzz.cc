@@ -25,14 +25,16 @@ wal::Items items_of(std::uint64_t number, std::size_t size) {
 
 std::vector<std::byte> draw_file(Decisions& decisions) {
   std::vector<std::byte> file(kBlocks * wal::kBlockBytes);
+  const auto layout = static_cast<wal::Layout>(decisions.below(2));
   for (std::uint64_t number = 0; decisions.any_left() && number < 32; ++number) {
     const wal::Items items = items_of(number, decisions.below(200) * 32);
     const wal::Commit commit{.file_id = decisions.below(8) / 7,
                              .number = number,
                              .offset = decisions.below(kBlocks - 1) * wal::kBlockBytes,
                              .items = items};
-    const auto blocks = std::span(file).subspan(commit.offset, wal::commit_bytes(items.size()));
-    wal::encode_commit(commit, blocks);
+    const auto blocks =
+        std::span(file).subspan(commit.offset, wal::commit_bytes(layout, items.size()));
+    wal::encode_commit(layout, commit, blocks);
     if (decisions.below(8) == 7) blocks[decisions.below(256)] ^= std::byte{1};
   }
   return file;

@@ -116,6 +116,7 @@ void examine_log(const storage::StoredMember& stored, raft::LogPosition snapshot
     const bool has_more = !runs.empty() && runs.back().last > snapshot.index;
     damage.doubted_end =
         has_more ? raft::LogPosition{runs.back().last, runs.back().term} : snapshot;
+    damage.damaged_commit = stored.damaged_commit;
   }
 }
 
@@ -146,6 +147,10 @@ bool Damage::alone() const {
          std::ranges::none_of(members->members, [&](const raft::Member& member) {
            return member.id != state.self.id && members->is_voter(member.id);
          });
+}
+
+std::string Damage::commit_name() const {
+  return state.self.id.name() + "-" + std::to_string(state.boot.value());
 }
 
 bool doubts_last_commit(const storage::StoredMember& stored) {
@@ -204,6 +209,7 @@ Result<void> add_fetched(storage::StoredMember& stored, storage::SnapshotFiles& 
   if (!*fetched) return {};
   Mends mends;
   mend_with(mends, newest->state.cluster_id, **fetched);
+  const std::optional<raft::LogPosition> damaged = stored.damaged_commit;
   add_mends(stored, mends);
   stored.last_commit_torn = true;
   // Entries of an earlier term may be a dead end, and a snapshot may have come after the file.
@@ -213,12 +219,14 @@ Result<void> add_fetched(storage::StoredMember& stored, storage::SnapshotFiles& 
   if (const auto snapshot = storage::newest_snapshot_meta(snapshots, newest->state.cluster_id))
     end = std::max(end, snapshot->position.index);
   if ((*fetched)->acknowledged > end) stored.write_ahead_damage = kAcknowledgedCommitLost;
+  if (damaged && damaged->index > end) stored.write_ahead_damage = storage::kLastCommitDamaged;
   return {};
 }
 
 void add_mends(storage::StoredMember& stored, const Mends& mends) {
   if (stored.only_gaps) stored.write_ahead_damage.clear();
   stored.last_commit_torn = false;
+  stored.damaged_commit.reset();
   stored.discarded_index = std::max(stored.discarded_index, mends.discarded);
   stored.records = [records = std::move(stored.records),
                     mends](const storage::TakeRecord& take) -> Result<void> {

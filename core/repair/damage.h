@@ -27,7 +27,11 @@ struct Damage {
   // The last commit is incomplete (doubt.h). This is the last intact entry, or else the snapshot's.
   std::optional<raft::LogPosition> doubted_end{};
   std::optional<Fetched> fetched{};  // by earlier starts with that commit
-  raft::Index snapshot_index{};      // of the newest intact snapshot
+  // As in storage::StoredMember. Set only together with `doubted_end`.
+  std::optional<raft::LogPosition> damaged_commit{};
+  // An operator accepts the loss of that commit, so it is treated like a torn one.
+  bool gives_up_commit = false;
+  raft::Index snapshot_index{};  // of the newest intact snapshot
   Holdings holdings{};
   bool has_access_control = false;
   std::uint64_t feature_level = 1;
@@ -36,6 +40,9 @@ struct Damage {
   bool may_shorten() const { return state.notes.kept() && !alone(); }
   // Returns whether no other server can ever lead.
   bool alone() const;
+  // Returns the name by which an operator gives the last commit up. It names the member and its
+  // boot, so an option that stays, or that all servers share, gives up no other commit.
+  std::string commit_name() const;
 };
 
 // Returns whether the only doubt about the write-ahead file is an incomplete last commit, and the

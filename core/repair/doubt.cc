@@ -11,6 +11,8 @@ namespace anchor::repair {
 Doubt::Doubt(const Damage& damage, Duration grace)
     : term_(damage.state.hard_state.term),
       feature_level_(damage.feature_level),
+      damaged_(damage.damaged_commit),
+      gives_up_(damage.gives_up_commit),
       intact_end_(damage.doubted_end->index),
       stored_end_(*damage.doubted_end),
       ends_with_snapshot_(stored_end_.index == damage.snapshot_index),
@@ -160,6 +162,18 @@ void Doubt::end_round() {
   if (is_over() || time_left_ > Duration()) return;
   note_committed(counted_.value_or(raft::Index()));
   timed_out_ = counted_ || !lacks_acknowledged();
+  if (awaits_damaged() && !counted_) timed_out_ = false;
+}
+
+// Returns the index up to which the log has all that the commit had, by point 3. A snapshot is
+// committed, so it has those entries or has replaced them.
+raft::Index Doubt::restored_end() const {
+  return (end().term == term_ ? end() : stored_end_).index;
+}
+
+// By point 2, a commit without an entry of this term has not helped to commit anything.
+bool Doubt::awaits_damaged() const {
+  return damaged_ && damaged_->term >= term_ && !gives_up_ && damaged_->index > restored_end();
 }
 
 // Entries of an earlier term may be a dead end in the place of the acknowledged ones.
@@ -169,6 +183,9 @@ bool Doubt::lacks_acknowledged() const {
 }
 
 bool Doubt::is_over() const {
+  if (damaged_ && damaged_->index > intact_end_ &&
+      std::max(damaged_->index, committed_) <= restored_end())
+    return true;
   // A snapshot of a later term has all that was committed in this one.
   return timed_out_ || passes_left_ == 0 || stored_end_.term > term_ ||
          (enough_ && raft::at_least_as_up_to_date(end(), *enough_));
@@ -177,21 +194,25 @@ bool Doubt::is_over() const {
 Doubt::Finding Doubt::finding() const {
   Finding found{.fetched = end().index - intact_end_,
                 .was_acknowledged = acknowledged_ > intact_end_,
+                .lacks_damaged = damaged_ && damaged_->index > restored_end(),
                 .timed_out = timed_out_};
   for (const raft::Peer& member : unheard_) found.unheard.push_back(member.id);
   return found;
 }
 
 std::string describe(const Doubt::Finding& finding) {
-  std::string fetched =
-      finding.fetched == 0
-          ? "has dropped an incomplete last commit"
-          : "has replaced an incomplete last commit by " + std::to_string(finding.fetched) +
-                (finding.fetched == 1 ? " entry" : " entries") + " of other members";
+  const std::string commit =
+      finding.lacks_damaged ? "a damaged last commit" : "an incomplete last commit";
+  std::string fetched = finding.fetched == 0
+                            ? "has dropped " + commit
+                            : "has replaced " + commit + " by " + std::to_string(finding.fetched) +
+                                  (finding.fetched == 1 ? " entry" : " entries") +
+                                  " of other members";
   if (!finding.timed_out) return fetched;
   return fetched + ", without a full answer from " +
          (finding.unheard.empty() ? "the others" : raft::names_of(finding.unheard)) +
-         "; if the disk damaged that commit, acknowledged writes may be lost";
+         (finding.lacks_damaged ? "; " : "; if the disk damaged that commit, ") +
+         "acknowledged writes may be lost";
 }
 
 }  // namespace anchor::repair

@@ -15,7 +15,11 @@ namespace anchor::repair {
 inline constexpr Duration kTornCommitGrace = 30s;
 
 // Finds the entries that an incomplete last commit may have had. A crash may have torn the commit,
-// or the member has acknowledged it and the disk has damaged it later. Both look alike.
+// or the member has acknowledged it and the disk has damaged it later.
+//
+// A commit that looks torn is awaited only for the grace period, so that a power failure needs no
+// operator. One that was written whole (Damage::damaged_commit) is awaited without a time limit:
+// until a member has supplied its entries, a leader has answered, or all members have.
 //
 // Why an acknowledged write survives if a holder of all the commit's entries answers before the
 // member takes part again:
@@ -43,6 +47,8 @@ class Doubt {
     std::uint64_t fetched = 0;
     // A member knows that the commit was acknowledged, so the disk has damaged it.
     bool was_acknowledged = false;
+    // The commit was written whole, and no member has supplied all of its entries.
+    bool lacks_damaged = false;
     // The grace period has ended it. These members may have more.
     bool timed_out = false;
     std::vector<raft::ServerId> unheard{};
@@ -71,6 +77,9 @@ class Doubt {
   Fetched fetched() const { return {stored_end_, ends_with_snapshot_, best_.entries, committed_}; }
   // Returns whether the log still lacks a committed entry that this member has acknowledged.
   bool lacks_acknowledged() const;
+  // Returns whether the log still lacks entries of a damaged commit that the member may have
+  // acknowledged, and that no operator has given up.
+  bool awaits_damaged() const;
   Finding finding() const;
   Duration time_left() const { return time_left_; }
 
@@ -82,6 +91,7 @@ class Doubt {
 
   raft::LogPosition end_of(const Continuation& continuation) const;
   bool is_committed() const { return end_of(visited_) == certain_end_; }
+  raft::Index restored_end() const;
   void resume(raft::LogPosition after, const std::vector<raft::Entry>& entries);
   void keep_visited();
   bool extend(const std::vector<raft::Entry>& entries);
@@ -91,6 +101,8 @@ class Doubt {
 
   raft::Term term_;
   std::uint64_t feature_level_;
+  std::optional<raft::LogPosition> damaged_;  // as in Damage
+  bool gives_up_;
   raft::Index intact_end_;
   raft::LogPosition stored_end_;
   bool ends_with_snapshot_;

@@ -280,6 +280,12 @@ void Repair::end_doubt() {
   ANCHOR_ASSERT(damage_.holes.empty() && doubt_->fetched().after == damage_.doubted_end);
   if (doubt_->lacks_acknowledged()) {
     damage_.end_unknown = kAcknowledgedCommitLost;
+  } else if (doubt_->awaits_damaged() && damage_.alone()) {
+    // The only voter needs no other member to acknowledge a write.
+    outcome_ = Refused{"there is no other voter. " + how_to_give_up(), Refused::WayOut::kRestore};
+  } else if (doubt_->awaits_damaged() && doubt_->finding().timed_out) {
+    // A leader has answered, but its entries have not arrived.
+    damage_.end_unknown = storage::kLastCommitDamaged;
   } else {
     mend_with(mends_, damage_.state.cluster_id, doubt_->fetched());
     outcome_ = Mended{std::move(mends_), doubt_->finding()};
@@ -305,11 +311,18 @@ void Repair::give_up_log(const std::string& reason) {
   }
 }
 
+std::string Repair::how_to_give_up() const {
+  return "To go on without that commit, whose writes may have been acknowledged, start this server "
+         "with --give-up-commit " +
+         damage_.commit_name();
+}
+
 std::string Repair::awaited() const {
-  if (only_doubts()) {
+  if (doubt_ && !doubt_->lacks_acknowledged()) {
     const auto seconds = std::chrono::ceil<std::chrono::seconds>(doubt_->time_left()).count();
+    const std::string limit = only_doubts() ? "up to " + std::to_string(seconds) + " s " : "";
     const std::string names = raft::names_of(doubt_->finding().unheard);
-    return "waiting up to " + std::to_string(seconds) + " s for a leader" +
+    return "waiting " + limit + "for a leader" +
            (names.empty() ? "" : ", or for " + names + ", which may have that commit's writes");
   }
   if (doubt_) return "it was acknowledged; waiting for a leader, or for a member that has it";
@@ -328,6 +341,8 @@ std::string Repair::progress() const {
   if (!heard_ && !damage_.holdings.members && peers_.empty())
     text += "; the members are unknown: name them with --peers";
   for (const auto& [address, trouble] : troubles_) text += "; " + trouble;
+  if (doubt_ && doubt_->awaits_damaged() && !doubt_->lacks_acknowledged())
+    return text + ". Start the other servers. " + how_to_give_up();
   return only_doubts() ? text : text + ". " + std::string(raft::kMajorityDamagedAdvice);
 }
 

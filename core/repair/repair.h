@@ -68,7 +68,9 @@ class Repair {
   const std::optional<Outcome>& outcome() const { return outcome_; }
   const Damage& damage() const { return damage_; }
   // Returns whether no damage is known to be left, so that the repair ends without an operator.
-  bool only_doubts() const { return doubt_ && !doubt_->lacks_acknowledged(); }
+  bool only_doubts() const {
+    return doubt_ && !doubt_->lacks_acknowledged() && !doubt_->awaits_damaged();
+  }
   // Returns what this member is waiting for, and what the operator can do.
   std::string progress() const;
 
@@ -99,6 +101,7 @@ class Repair {
   void keep_fetched();
   void end_doubt();
   std::string awaited() const;
+  std::string how_to_give_up() const;
   void give_up_log(const std::string& reason);
 
   Damage damage_;

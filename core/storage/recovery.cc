@@ -258,6 +258,8 @@ Result<RecoveredMember> recover(const StoredMember& stored, SnapshotFiles& snaps
                    std::to_string(member->raft.commit_index.value()) +
                    " are missing: they were committed, and the log ends before them");
   }
+  if (stored.damaged_commit && stored.damaged_commit->index > last)
+    return refusal(std::string(kLastCommitDamaged) + ", so acknowledged entries may be missing");
   return member;
 }
 

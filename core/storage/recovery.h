@@ -20,6 +20,11 @@ namespace anchor::storage {
 // No incomplete commit (StoredMember::last_commit_torn) had more bytes of entries.
 inline constexpr std::uint64_t kTornBytesMost = 4 << 20;
 
+// Stands for the last entry of a commit whose header is damaged.
+inline constexpr raft::LogPosition kUnknownCommitEnd{raft::Index(UINT64_MAX),
+                                                     raft::Term(UINT64_MAX)};
+inline constexpr const char* kLastCommitDamaged = "the last commit in raft.wal is damaged";
+
 // The contents of a member's directory, as read from disk.
 struct StoredMember {
   std::optional<Bytes> stable_state;     // from the database
@@ -43,6 +48,9 @@ struct StoredMember {
   bool only_gaps = false;
   // The last commit of the write-ahead file is incomplete: a crash has torn it, or it is damaged.
   bool last_commit_torn = false;
+  // Set if that commit was written whole, so that it may have been acknowledged
+  // (kv::Capability::kStampedSectors). This is its last entry; zero if it had none.
+  std::optional<raft::LogPosition> damaged_commit{};
   // Says why the database cannot be read, so that nothing here comes from it; else empty.
   std::string database_damage{};
   // The server that is being started. It decides between files of different members.

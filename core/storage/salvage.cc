@@ -57,6 +57,7 @@ Result<RecoveredMember> recover_intact_part(StoredMember stored, SnapshotFiles& 
   const std::optional<Bytes> commit_index = std::exchange(stored.commit_index, std::nullopt);
   stored.discarded_index = {};
   stored.write_ahead_damage.clear();
+  stored.damaged_commit.reset();
   // The second copy of the hard state would only show that the end of the log may be lost.
   if (stored.stable_state && codec::decode_stable_state(*stored.stable_state))
     stored.hard_state_file.reset();

@@ -67,13 +67,15 @@ Result<std::variant<Lmdb, std::string>> open_if_intact(const std::string& path) 
 
 Result<std::unique_ptr<DamagedDirectory>> DamagedDirectory::open(const std::string& path,
                                                                  const raft::ServerId& expected_id,
-                                                                 Duration grace) {
+                                                                 Duration grace,
+                                                                 std::string_view given_up) {
   std::unique_ptr<DamagedDirectory> opened(new DamagedDirectory(path));
   Result<storage::StoredMember> stored = opened->read(path);
   if (!stored) return std::unexpected(stored.error());
   stored->expected_id = expected_id;
   Result<repair::Damage> damage = repair::examine(*stored, opened->snapshots_);
   if (!damage) return std::unexpected(damage.error());
+  damage->gives_up_commit = given_up == damage->commit_name();
   opened->repair_.emplace(*std::move(damage), opened->snapshots_, grace);
   return opened;
 }

@@ -20,11 +20,13 @@ inline constexpr std::string_view kGivenUpFolder = "given-up-log";
 class DamagedDirectory {
  public:
   // Reads all that is left, and changes nothing. Returns an error if the member cannot be repaired,
-  // or a file cannot be read. `expected_id` is as in storage::StoredMember. Requires: the meta
-  // pages of a failed commit were rewritten.
+  // or a file cannot be read. `expected_id` is as in storage::StoredMember. `given_up` names a
+  // damaged last commit that may be dropped (repair::Damage::commit_name). Requires: the meta pages
+  // of a failed commit were rewritten.
   static Result<std::unique_ptr<DamagedDirectory>> open(const std::string& path,
                                                         const raft::ServerId& expected_id,
-                                                        Duration grace = repair::kTornCommitGrace);
+                                                        Duration grace = repair::kTornCommitGrace,
+                                                        std::string_view given_up = {});
 
   // Call before the repair takes its first answer.
   Result<void> allow_writes();

@@ -237,6 +237,7 @@ Result<std::optional<WriteAheadFile::Move>> read_write_ahead(const fs::path& dir
   stored.only_gaps = contents->only_gaps;
   stored.last_commit_torn =
       contents->last_commit_torn || has_entry(directory, kUnconfirmedCommitFile);
+  stored.damaged_commit = contents->damaged_commit;
   if (!note || note->file_bytes == 0) return std::nullopt;
 
   const wal::Changes changes = wal::changes_of(contents->items);

@@ -476,19 +476,24 @@ Result<void> LogStore::store_move(const WriteAheadFile::Move& move) {
   return stored;
 }
 
-// Creates, replaces or removes the write-ahead file if its size is far from what suits the disk.
-// The format number is durable by now, so versions that would ignore the file refuse the directory.
+// Creates, replaces or removes the write-ahead file if its size is far from what suits the disk, or
+// its layout is that of another format. The format number is durable by now, so versions that would
+// ignore or misread the file refuse the directory.
 Result<void> LogStore::fit_write_ahead_file() {
   if (!kv::level_has(format_, kv::Capability::kWriteAheadFile)) return {};
+  const wal::Layout layout = kv::level_has(format_, kv::Capability::kStampedSectors)
+                                 ? wal::Layout::kStamped
+                                 : wal::Layout::kPlain;
   const Result<VolumeBytes> volume = volume_of(directory_);
-  // Commits work with any file, and without one.
-  if (!volume) return {};
-  const std::size_t fitting = WriteAheadFile::fitting_bytes(*volume);
   const std::size_t present = write_ahead_ ? write_ahead_->size_bytes() : 0;
-  if (fitting <= 2 * present && present <= 2 * fitting) return {};
+  // Commits work with a file of any size, and without one.
+  const std::size_t fitting = volume ? WriteAheadFile::fitting_bytes(*volume) : present;
+  const bool converts = write_ahead_ && write_ahead_->layout() != layout;
+  if (!converts && fitting <= 2 * present && present <= 2 * fitting) return {};
   if (Result<void> done = retire_write_ahead_file(); !done || fitting == 0) return done;
-  auto file = WriteAheadFile::create(
-      directory_, fitting, [this](const WriteAheadFile::Move& move) { return store_move(move); });
+  auto file =
+      WriteAheadFile::create(directory_, fitting, layout,
+                             [this](const WriteAheadFile::Move& move) { return store_move(move); });
   if (!file) return std::unexpected(file.error());
   const Result<WriteAheadFile::Move> first = (*file)->drain();
   if (!first) return std::unexpected(first.error());

@@ -20,8 +20,11 @@ Result<LoadedMember> load_member(const std::string& directory, const LogStoreOpe
   auto replayed = db::read_write_ahead(
       directory, *database, *stored, opening.mends ? db::CutRecords::kRead : db::CutRecords::kSkip);
   if (!replayed) return std::unexpected(replayed.error());
-  if (opening.doubts_torn_commit && repair::doubts_last_commit(*stored))
-    return storage::refusal("the last commit in raft.wal is incomplete", Error::Kind::kTornCommit);
+  if (opening.doubts_torn_commit && repair::doubts_last_commit(*stored)) {
+    return storage::refusal(stored->damaged_commit ? storage::kLastCommitDamaged
+                                                   : "the last commit in raft.wal is incomplete",
+                            Error::Kind::kTornCommit);
+  }
   stored->expected_id = opening.expected_id;
   const raft::Index skipped = stored->discarded_index;
   if (opening.mends) repair::add_mends(*stored, *opening.mends);

@@ -25,7 +25,7 @@ bool needs_database(const raft::PersistBatch& batch) {
          batch.contradicted.has_value() || batch.shrink || batch.features || batch.members;
 }
 
-// Adds the batch to `items`. Returns false as soon as their commit would exceed `max_bytes`.
+// Adds the batch to `items`. Returns false as soon as its entries exceed `max_bytes`.
 bool add_batch_items(wal::Items& items, raft::ClusterId cluster_id, const raft::PersistBatch& batch,
                      std::size_t max_bytes) {
   using enum wal::Item::Kind;
@@ -43,7 +43,7 @@ bool add_batch_items(wal::Items& items, raft::ClusterId cluster_id, const raft::
     wal::add_item(items, {kCommitIndex, {}, record.view()});
   }
   if (batch.compact_to) wal::add_item(items, {kCompactTo, *batch.compact_to});
-  return wal::commit_bytes(items.size()) <= max_bytes;
+  return true;
 }
 
 // Switches to O_DIRECT, which saves CPU time, if the file system accepts a write of `block` so.
@@ -86,14 +86,17 @@ Result<void> WriteAheadFile::remove(const std::string& directory) {
   return std::unexpected(system_error("cannot remove " + path, errno));
 }
 
-WriteAheadFile::WriteAheadFile(File file, std::uint64_t id, std::size_t bytes, Store store)
+WriteAheadFile::WriteAheadFile(File file, std::uint64_t id, std::size_t bytes, wal::Layout layout,
+                               Store store)
     : file_(std::move(file)),
       id_(id),
       half_bytes_(bytes / 2),
+      layout_(layout),
       mover_("lmdb", [this, store = std::move(store)] { return store(moving_); }) {}
 
 Result<std::unique_ptr<WriteAheadFile>> WriteAheadFile::create(const std::string& directory,
-                                                               std::size_t bytes, Store store) {
+                                                               std::size_t bytes,
+                                                               wal::Layout layout, Store store) {
   ANCHOR_ASSERT(bytes > 0 && bytes <= wal::kLargestFileBytes);
   ANCHOR_ASSERT(bytes % (2 * wal::kBlockBytes) == 0);
   std::uint64_t id = 0;
@@ -103,7 +106,7 @@ Result<std::unique_ptr<WriteAheadFile>> WriteAheadFile::create(const std::string
       File::open(write_ahead_path(directory), O_WRONLY | O_CREAT | O_EXCL | O_DSYNC);
   if (!file) return std::unexpected(file.error());
   std::unique_ptr<WriteAheadFile> created(
-      new WriteAheadFile(*std::move(file), id, bytes, std::move(store)));
+      new WriteAheadFile(*std::move(file), id, bytes, layout, std::move(store)));
   Result<void> done = created->fill_with_zeros();
   if (done) done = created->write({});
   if (done) done = sync_directory(directory);
@@ -125,13 +128,17 @@ Result<bool> WriteAheadFile::commit(raft::ClusterId cluster_id,
                                     std::span<const raft::PersistBatch> batches) {
   if (std::ranges::any_of(batches, needs_database)) return false;
   encoded_.clear();
+  raft::LogPosition last_entry;
   for (const raft::PersistBatch& batch : batches) {
     if (!add_batch_items(encoded_, cluster_id, batch, half_bytes_)) return false;
+    if (!batch.entries.empty())
+      last_entry = {batch.entries.back().index, batch.entries.back().term};
   }
+  if (wal::commit_bytes(layout_, encoded_.size()) > half_bytes_) return false;
   if (encoded_.empty()) return true;
   const bool changes_half = !fits_in_half(encoded_);
   Result<void> done = changes_half ? mover_.wait() : mover_.last_result();
-  if (done) done = write(encoded_);
+  if (done) done = write(encoded_, last_entry);
   if (!done) return std::unexpected(done.error());
   if (changes_half) {
     moving_.items.swap(unmoved_);
@@ -160,23 +167,24 @@ std::string WriteAheadFile::check() const {
   const Result<Bytes> bytes = read_uncached(*file, 0, size_bytes() + 1);
   if (!bytes) return bytes.error().message;
   const auto found = wal::read_contents({id_, size_bytes(), first_unmoved_}, bytes->view());
-  if (!found.damage.empty() || found.intact_end == next_commit_) return found.damage;
-  return "raft.wal is damaged in commit " + std::to_string(found.intact_end);
+  const std::uint64_t sound_end = found.blemished.value_or(found.intact_end);
+  if (!found.damage.empty() || sound_end == next_commit_) return found.damage;
+  return "raft.wal is damaged in commit " + std::to_string(sound_end);
 }
 
 bool WriteAheadFile::fits_in_half(ByteView items) const {
-  return used_bytes_ + wal::commit_bytes(items.size()) <= half_bytes_;
+  return used_bytes_ + wal::commit_bytes(layout_, items.size()) <= half_bytes_;
 }
 
 // Writes one commit. Requires: it fits in this half, or the other half has been moved.
-Result<void> WriteAheadFile::write(ByteView items) {
+Result<void> WriteAheadFile::write(ByteView items, raft::LogPosition last_entry) {
   if (!fits_in_half(items)) {
     half_offset_ = half_bytes_ - half_offset_;
     used_bytes_ = 0;
   }
   const std::size_t offset = half_offset_ + used_bytes_;
-  const std::span blocks(blocks_->bytes.data(), wal::commit_bytes(items.size()));
-  wal::encode_commit({id_, next_commit_++, offset, items}, blocks);
+  const std::span blocks(blocks_->bytes.data(), wal::commit_bytes(layout_, items.size()));
+  wal::encode_commit(layout_, {id_, next_commit_++, offset, items, last_entry}, blocks);
   used_bytes_ += blocks.size();
   return file_.write_at(offset, blocks);
 }

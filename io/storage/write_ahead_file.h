@@ -40,10 +40,12 @@ class WriteAheadFile {
   // Creates the file durably. Store the result of drain() before the first commit. Requires: the
   // file does not exist, and `bytes` is a positive even number of blocks.
   static Result<std::unique_ptr<WriteAheadFile>> create(const std::string& directory,
-                                                        std::size_t bytes, Store store);
+                                                        std::size_t bytes, wal::Layout layout,
+                                                        Store store);
 
   const File& file() const { return file_; }
   std::size_t size_bytes() const { return 2 * half_bytes_; }
+  wal::Layout layout() const { return layout_; }
 
   // Writes the batches durably and atomically. Returns false and writes nothing if they are too
   // large, or have a change that wal::Item cannot express.
@@ -53,8 +55,7 @@ class WriteAheadFile {
   // change the database in other ways with it or after it.
   Result<Move> drain();
 
-  // Returns why the file on the disk lacks a commit that the database may need; empty if it does
-  // not.
+  // Returns what is damaged on the disk in the commits that the database may need; else empty.
   std::string check() const;
 
  private:
@@ -63,16 +64,17 @@ class WriteAheadFile {
     std::array<std::byte, wal::kLargestFileBytes / 2> bytes;
   };
 
-  WriteAheadFile(File file, std::uint64_t id, std::size_t bytes, Store store);
+  WriteAheadFile(File file, std::uint64_t id, std::size_t bytes, wal::Layout layout, Store store);
 
   Result<void> fill_with_zeros();
   bool fits_in_half(ByteView items) const;
-  Result<void> write(ByteView items);
+  Result<void> write(ByteView items, raft::LogPosition last_entry = {});
   wal::Note note_of_last_commit() const { return {id_, size_bytes(), next_commit_ - 1}; }
 
   const File file_;
   const std::uint64_t id_;
   const std::size_t half_bytes_;
+  const wal::Layout layout_;
   const std::unique_ptr<Blocks> blocks_ = std::make_unique_for_overwrite<Blocks>();
   std::size_t half_offset_ = 0;  // of the half that is being filled
   std::size_t used_bytes_ = 0;   // of that half

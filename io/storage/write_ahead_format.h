@@ -22,6 +22,16 @@ inline constexpr std::string_view kFileName = "raft.wal";
 inline constexpr std::size_t kBlockBytes = 4096;
 inline constexpr std::size_t kLargestFileBytes = 4 << 20;
 
+// How commits fill their blocks. A reader recognises the layout by the headers.
+enum class Layout : std::uint8_t {
+  kPlain,
+  // Each sector begins and ends with a stamp of its commit (kv::Capability::kStampedSectors). A
+  // crash leaves some sector old, zeroed, half-written or garbled, and so without a stamp. A commit
+  // that has all its stamps was therefore written whole.
+  kStamped,
+};
+inline constexpr std::size_t kSectorBytes = 512;
+
 // What raft.db knows about the file. Stored in the transaction that takes over the file's items.
 struct Note {
   // Random, and unknown to clients, so that no value and no other file can pass for a commit.
@@ -65,11 +75,12 @@ struct Commit {
   std::uint64_t number = 0;
   std::size_t offset = 0;  // in the file
   ByteView items{};
+  raft::LogPosition last_entry{};  // among the items; zero if they have none
 };
 // Returns the size of the blocks that a commit occupies.
-std::size_t commit_bytes(std::size_t item_bytes);
+std::size_t commit_bytes(Layout layout, std::size_t item_bytes);
 // Requires: `blocks` has commit_bytes().
-void encode_commit(const Commit& commit, std::span<std::byte> blocks);
+void encode_commit(Layout layout, const Commit& commit, std::span<std::byte> blocks);
 
 struct Contents {
   // The items that raft.db lacks. They may have gaps if there is damage.
@@ -80,8 +91,13 @@ struct Contents {
   bool only_gaps = false;
   // Parts of a commit follow the last intact one.
   bool last_commit_torn = false;
+  // Set if that commit was written whole; as in storage::StoredMember.
+  std::optional<raft::LogPosition> damaged_commit{};
   // The number of the first commit that is not intact.
   std::uint64_t intact_end = 0;
+  // The first commit that is readable, but has other stamps, padding or copies of its header than
+  // were written.
+  std::optional<std::uint64_t> blemished{};
 };
 // Reads a file, which is empty if it is missing. Pass Note() if raft.db has no note.
 Contents read_contents(const Note& note, ByteView file);

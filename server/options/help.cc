@@ -71,7 +71,7 @@ constexpr auto kOptionGroups = std::to_array<OptionGroup>({
      "etcd-port listen-peer-urls listen-client-urls listen-metrics-urls "
      "initial-advertise-peer-urls advertise-client-urls peer-urls max-request-bytes max-txn-ops "
      "watch-progress-interval no-etcd-gateway login-ttl login-renewal bcrypt-cost"},
-    {"Emergency", "accept-older-copies forget-contradiction"},
+    {"Emergency", "accept-older-copies forget-contradiction give-up-commit"},
 });
 
 std::string row_text(const HelpRow& row, std::size_t columns) {

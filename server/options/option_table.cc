@@ -669,6 +669,10 @@ constexpr auto kOptions = std::to_array<Option>({
      "acknowledged writes; only for one start, as docs/operate/emergencies.md describes",
      [](Options& o, std::string_view text) { return set_yes_or_no(o.forget_contradiction, text); },
      "no"},
+    {"give-up-commit", "NAME",
+     "start without the damaged last commit that the server's message names, which may lose "
+     "acknowledged writes",
+     [](Options& o, std::string_view text) { return set_text(o.give_up_commit, text); }},
     {"digest-interval", "DURATION",
      "interval at which the members compare digests of their data, if it has changed",
      [](Options& o, std::string_view text) { return set_duration(o.digest_interval, text); },

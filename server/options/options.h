@@ -99,6 +99,8 @@ struct Options {
   bool accept_older_copies = false;
   // Also forget that a leader's log has contradicted this server's.
   bool forget_contradiction = false;
+  // Names a damaged last commit without which the server may start (repair::Damage::commit_name).
+  std::string give_up_commit;
 
   // Initial values of the replicated settings, used if this server bootstraps a cluster.
   std::vector<kv::SettingValue> first_settings;

@@ -57,8 +57,8 @@ start::Contents read_small_files(const std::string& directory) {
 start::MemberData examine_member(const std::string& directory, const Options& options,
                                  const Error& error, DirectoryReading& reading) {
   if (error.kind == Error::Kind::kLimit) return error;
-  auto damaged =
-      io::DamagedDirectory::open(directory, raft::ServerId(options.id), options.torn_commit_grace);
+  auto damaged = io::DamagedDirectory::open(directory, raft::ServerId(options.id),
+                                            options.torn_commit_grace, options.give_up_commit);
   if (damaged) {
     reading.damaged = *std::move(damaged);
     return start::summary_of(reading.damaged->repair(), error);

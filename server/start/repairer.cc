@@ -39,7 +39,8 @@ Repairer::Repairer(RepairMember beginning, const PhaseContext& context)
       timer_(context.loop, [this] { step(); }) {}
 
 void Repairer::start() {
-  is_damaged_ = !damaged_->repair().only_doubts();
+  const repair::Repair& repair = damaged_->repair();
+  is_damaged_ = !repair.only_doubts() || repair.damage().damaged_commit.has_value();
   if (!is_damaged_) {
     log().info(cause_ + ", as after a power failure; asking the other members for its writes");
   } else {

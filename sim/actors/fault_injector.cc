@@ -232,12 +232,28 @@ void FaultInjector::rot() {
 }
 
 void FaultInjector::tear_commit(Server server) {
-  const Decay decay{draw(4) == 0 ? Decay::Part::kTornCommit : Decay::Part::kLastCommit};
+  Decay decay{draw(4) == 0 ? Decay::Part::kTornCommit : Decay::Part::kLastCommit};
+  const std::uint64_t variant = choices_.below(6, Stream::kStarts);
+  if (variant < 2) decay.harm = Decay::Harm::kCut;
   const Rot torn{server, decay, false, up_to(faults_.torn_commits.longest)};
   const Server same = std::get<Rot>(driver_.world().resolved(torn)).server;
-  if (!driver_.perform(torn) || draw(4) != 0) return;
+  if (!driver_.perform(torn)) return;
+  if (variant == 2)
+    driver_.after(faults_.torn_commits.longest, [this, same] { give_up_commit(same); });
+  if (draw(4) != 0) return;
   const Decay hole{Decay::Part::kRecord, Decay::Harm::kFlipped, draw(6)};
   driver_.perform(Rot{same, hole, false, std::nullopt});
+}
+
+// An impatient operator restarts a server that waits for a damaged commit.
+void FaultInjector::give_up_commit(Server server) {
+  const Node& node = driver_.node(server.number);
+  if (!node.repair || !node.disk->awaits_commit()) return;
+  Configure options = node.options;
+  options.server = server;
+  options.gives_up_commit = true;
+  driver_.perform(options);
+  driver_.perform(Crash{.server = server, .down = 20ms});
 }
 
 // Often one server fails earlier, so that only a bare majority has the last entries.

@@ -33,6 +33,7 @@ class FaultInjector {
   void shortage();
   void rot();
   void tear_commits();
+  void give_up_commit(Server server);
   void tear_commit(Server server);
   void lose_power_twice();
   void force();

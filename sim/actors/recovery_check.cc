@@ -266,10 +266,13 @@ Servers RecoveryCheck::core_members() const {
 }
 
 // Returns whether the core has the committed entries of the node's incomplete commit. Otherwise a
-// member may know that they were acknowledged, and the node then waits for them.
+// member may know that they were acknowledged, and the node then waits for them. It waits for all
+// entries of a damaged commit.
 bool RecoveryCheck::can_end_doubt(const Node& node) const {
   const DiskImage& image = node.disk->image();
-  const raft::Index needed = std::min(image.last_record(), driver_.checker().commit_index());
+  const raft::Index needed = node.disk->awaits_commit()
+                                 ? image.last_record()
+                                 : std::min(image.last_record(), driver_.checker().commit_index());
   if (needed <= *node.disk->doubted_end()) return true;
   return std::ranges::any_of(driver_.world().nodes(), [&](const Node& other) {
     return core_.has(other.number) && !other.needs_repair() && would_help(other, node, setup_) &&

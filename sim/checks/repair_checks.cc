@@ -50,7 +50,9 @@ void RepairChecks::repairing(const Node& node) {
   if (!end) return;
   const DiskImage& image = node.disk->image();
   Doubt& doubt = doubts_[node.number];
-  doubt = {.began = node.clock.at(world_.now()), .given = doubt.given};
+  doubt = {.began = node.clock.at(world_.now()),
+           .has_grace = !node.disk->awaits_commit() || node.options.gives_up_commit,
+           .given = doubt.given};
   for (raft::Index index = end->next(); index <= image.last_record(); ++index)
     doubt.lost.push_back({index, *image.term_at(index)});
   if (!doubt.lost.empty()) return;
@@ -113,7 +115,8 @@ void RepairChecks::repaired(const Node& node, const repair::Outcome& outcome) {
 }
 
 bool RepairChecks::grace_is_over(const Node& node, const Doubt& doubt) const {
-  return node.clock.at(world_.now()) - doubt.began >= world_.setup().torn_commit_grace;
+  return doubt.has_grace &&
+         node.clock.at(world_.now()) - doubt.began >= world_.setup().torn_commit_grace;
 }
 
 void RepairChecks::check_no_holder(const Node& node, const Doubt& doubt,

@@ -36,7 +36,8 @@ class RepairChecks final : public Witness {
  private:
   // The starts with one incomplete last commit.
   struct Doubt {
-    Instant began{};  // the latest one, on the node's clock
+    Instant began{};        // the latest one, on the node's clock
+    bool has_grace = true;  // false for a damaged commit that no operator has given up
     std::vector<raft::LogPosition> lost{};
     // By node: the end of its log, if it was sound when it answered the latest question.
     std::map<std::size_t, raft::LogPosition> answers{};

@@ -66,7 +66,8 @@ class ActionNotes {
     const bool same = configure.election_timeout == node.options.election_timeout &&
                       configure.feature_level == node.options.feature_level &&
                       configure.leader_priority == node.options.leader_priority &&
-                      configure.forces == node.options.forces;
+                      configure.forces == node.options.forces &&
+                      configure.gives_up_commit == node.options.gives_up_commit;
     return same ? node.id.name() + " already has these options" : "";
   }
 

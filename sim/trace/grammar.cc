@@ -45,6 +45,7 @@ void describe_step(Syntax& syntax, Configure& configure) {
   syntax.option_with("priority", configure.leader_priority != 0,
                      [&] { syntax.convert(configure.leader_priority, 0, UINT32_MAX); });
   syntax.flag("force-new-cluster", configure.forces);
+  syntax.flag("give-up-commit", configure.gives_up_commit);
 }
 
 void describe_step(Syntax& syntax, Starve& starve) {

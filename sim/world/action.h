@@ -86,6 +86,8 @@ struct Configure {
   std::uint64_t feature_level = kv::kFeatureLevel;
   std::uint64_t leader_priority = 0;
   bool forces = false;  // --force-new-cluster
+  // --give-up-commit, with the name of the commit that is damaged at a start.
+  bool gives_up_commit = false;
 };
 
 struct Pause {

@@ -7,7 +7,8 @@ namespace anchor::sim {
 // Damage to what a server has stored.
 struct Decay {
   // The last commit of the write-ahead file was durable, and may have been acknowledged. A torn
-  // commit follows it, and never was. A start cannot tell them apart.
+  // commit follows it, and never was. A start tells them apart only with
+  // kv::Capability::kStampedSectors, and only if the harm is a flipped bit.
   enum class Part : std::uint8_t {
     kRecord,
     kSnapshot,

@@ -158,6 +158,21 @@ std::optional<raft::Index> Disk::doubted_end() const {
                                                   : image_.last_record();
 }
 
+std::optional<raft::LogPosition> Disk::damaged_commit() const {
+  if (!decay_ || decay_->part != Decay::Part::kLastCommit ||
+      decay_->harm != Decay::Harm::kFlipped ||
+      !kv::level_has(image_.features.level, kv::Capability::kStampedSectors))
+    return std::nullopt;
+  const raft::Index last = image_.last_record();
+  if (last == before_last_commit_->last_record) return raft::LogPosition();
+  return raft::LogPosition{last, image_.term_at(last).value_or(raft::Term())};
+}
+
+bool Disk::awaits_commit() const {
+  const std::optional<raft::LogPosition> end = damaged_commit();
+  return end && end->index > raft::Index() && end->term == image_.stable.hard_state.term;
+}
+
 raft::Index Disk::hole() const {
   const bool is_of_log = decay_ && (decay_->part == Decay::Part::kRecord || decay_->is_of_commit());
   return is_of_log ? decayed_index_ : raft::Index();
@@ -240,6 +255,7 @@ storage::StoredMember Disk::stored() const {
                                .discarded_index = image_.discarded,
                                .expected_id = image_.stable.self.id};
   stored.last_commit_torn = doubted_end().has_value();
+  stored.damaged_commit = damaged_commit();
   if (decay_ && decay_->part == Decay::Part::kLastCommit) {
     stored.commit_index = before_last_commit_->commit_index_bytes;
     if (const auto& records = before_last_commit_->member_records)
@@ -269,7 +285,7 @@ void Disk::add_records(storage::StoredMember& stored) const {
     const Bytes& bytes = image_.records[index - image_.base - 1].bytes;
     if (index != hole()) {
       records.push_back({index, bytes});
-    } else if (decay_->harm == Decay::Harm::kFlipped) {
+    } else if (decay_->harm == Decay::Harm::kFlipped || decay_->is_of_commit()) {
       records.push_back({index, with_flipped_bit(bytes, index.value())});
     } else {
       stored.write_ahead_damage = "the write-ahead file is damaged";

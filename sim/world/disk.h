@@ -130,6 +130,10 @@ class Disk {
   }
   // Returns the last record before an incomplete commit; nullopt if there is no such commit.
   std::optional<raft::Index> doubted_end() const;
+  // Returns storage::StoredMember::damaged_commit.
+  std::optional<raft::LogPosition> damaged_commit() const;
+  // Returns whether that commit may have helped to commit an entry, so that no time limit applies.
+  bool awaits_commit() const;
   // Returns the damaged record; zero if there is none.
   raft::Index hole() const;
   // Returns the entries from `first` to `last`, up to the first that is missing or damaged.

@@ -26,6 +26,7 @@ start::DamagedMember Repairs::examine(Node& node, const Error& cause) {
         [&] { return node.id.name() + ": " + damage.error().message; });
   state_.note(node, "finds its disk damaged, and asks for help");
   if (damage->doubted_end) state_.count(FaultCounts::kCommitsDoubted);
+  damage->gives_up_commit = node.options.gives_up_commit;
   state_.tell(&Witness::repairing, node);
   node.repair.emplace(*std::move(damage), node.disk->snapshots().files(),
                       state_.setup.torn_commit_grace);
@@ -90,6 +91,8 @@ Result<repair::Answer> Repairs::answer(Node& asked, const repair::Question& ques
 void Repairs::finish(Node& node) {
   const repair::Outcome outcome = *node.repair->outcome();
   node.repair.reset();
+  // A real option names one commit, and so has no effect on a later one.
+  node.options.gives_up_commit = false;
   state_.tell(&Witness::repaired, node, outcome);
   if (const auto* mended = std::get_if<repair::Mended>(&outcome)) {
     state_.count(FaultCounts::kLogsMended);

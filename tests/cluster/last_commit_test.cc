@@ -16,11 +16,25 @@ bool status_has(const Node& node, const std::string& text) {
   });
 }
 
+// Below level 8, a damaged commit looks torn.
+bool start_without_stamps(Cluster& cluster) {
+  return cluster.start({"--feature-level", "7"});
+}
+
+// Returns the name that follows --give-up-commit in the server's log.
+std::string commit_name_of(const Node& node) {
+  const std::string flag = "--give-up-commit ";
+  EXPECT_TRUE(node.logs(flag)) << node.output();
+  const std::string log = node.output();
+  const std::size_t at = log.rfind(flag) + flag.size();
+  return log.substr(at, log.find_first_of(".\" \n", at) - at);
+}
+
 class OrderOfStarts : public testing::TestWithParam<int> {};
 
 TEST_P(OrderOfStarts, WriteInDamagedLastCommitSurvives) {
   Cluster cluster;
-  ASSERT_TRUE(cluster.start({"--feature-level", std::to_string(3 + GetParam() % 3)}));
+  ASSERT_TRUE(cluster.start({"--feature-level", std::to_string(3 + GetParam())}));
   const LostCommit lost(cluster, "<acknowledged>");
   lost.start(GetParam());
   ASSERT_TRUE(cluster.wait_until_ready()) << lost.damaged.output();
@@ -53,7 +67,7 @@ TEST(LastCommit, DoubtOutlastsRestarts) {
 
 TEST(LastCommit, FetchedWriteSurvivesSecondCrash) {
   Cluster cluster;
-  ASSERT_TRUE(cluster.start());
+  ASSERT_TRUE(start_without_stamps(cluster));
   const LostCommit lost(cluster, "<acknowledged>");
   const std::string directory = lost.damaged.data_directory();
   const std::string log = contents_of_file(directory + "/raft.wal");
@@ -74,7 +88,7 @@ TEST(LastCommit, FetchedWriteSurvivesSecondCrash) {
 
 TEST(LastCommit, ServerAsksAgainIfDroppedCommitWasAcknowledged) {
   Cluster cluster;
-  ASSERT_TRUE(cluster.start());
+  ASSERT_TRUE(start_without_stamps(cluster));
   Node& damaged = *cluster.others(cluster.leader())[0];
   ASSERT_EQ(damaged.put("/kv/last", "<acknowledged>").value().status, 200);
   // The members record each other's progress meanwhile.
@@ -93,7 +107,7 @@ TEST(LastCommit, ServerAsksAgainIfDroppedCommitWasAcknowledged) {
 
 TEST(LastCommit, EachStartAsksUntilServerHasCaughtUp) {
   Cluster cluster;
-  ASSERT_TRUE(cluster.start());
+  ASSERT_TRUE(start_without_stamps(cluster));
   const LostCommit lost(cluster, "<acknowledged>");
   const std::string note = lost.damaged.data_directory() + "/commit-unconfirmed";
   const std::size_t earlier = lost.damaged.output().size();
@@ -118,7 +132,7 @@ TEST(LastCommit, EachStartAsksUntilServerHasCaughtUp) {
 
 TEST(LastCommit, SingleServerSaysThatItDropsTheCommit) {
   Cluster cluster(1);
-  ASSERT_TRUE(cluster.start());
+  ASSERT_TRUE(start_without_stamps(cluster));
   ASSERT_EQ(cluster[0].put("/kv/last", "<acknowledged>").value().status, 200);
   cluster[0].kill();
   damage_last_commit(cluster[0], "<acknowledged>");
@@ -129,7 +143,7 @@ TEST(LastCommit, SingleServerSaysThatItDropsTheCommit) {
 
 TEST(LastCommit, ServerThatStaysDownNeedsNoOperator) {
   Cluster cluster;
-  ASSERT_TRUE(cluster.start());
+  ASSERT_TRUE(start_without_stamps(cluster));
   const LostCommit lost(cluster, "<acknowledged>");
   lost.lagging.start();
   lost.damaged.start({"--torn-commit-grace", "1s"});
@@ -138,6 +152,57 @@ TEST(LastCommit, ServerThatStaysDownNeedsNoOperator) {
   EXPECT_TRUE(lost.damaged.logs("commit_unconfirmed"));
   EXPECT_FALSE(lost.damaged.output().contains("disk_damaged"));
   EXPECT_TRUE(status_has(lost.damaged, "acknowledged writes may be lost"));
+}
+
+TEST(DamagedLastCommit, IsAwaitedBeyondGracePeriodUntilItsHolderAnswers) {
+  Cluster cluster;
+  ASSERT_TRUE(cluster.start({"--feature-level", "8"}));
+  const LostCommit lost(cluster, "<acknowledged>");
+  lost.lagging.start();
+  lost.damaged.start({"--torn-commit-grace", "1s"});
+  ASSERT_TRUE(lost.damaged.logs("--give-up-commit")) << lost.damaged.output();
+  EXPECT_TRUE(status_has(lost.damaged, "waiting for a leader, or for " + lost.holder.id()));
+  // The holder alone suffices.
+  lost.lagging.kill();
+  lost.holder.start();
+  ASSERT_TRUE(cluster.wait_until_ready()) << lost.damaged.output();
+  EXPECT_EQ(lost.damaged.get("/kv/last").value().body, "<acknowledged>");
+  EXPECT_FALSE(lost.damaged.output().contains("commit_unconfirmed"));
+}
+
+TEST(DamagedLastCommit, OperatorGivesItUpIfItsHolderIsLost) {
+  Cluster cluster;
+  ASSERT_TRUE(cluster.start({"--feature-level", "8"}));
+  const LostCommit lost(cluster, "<acknowledged>");
+  lost.lagging.start();
+  lost.damaged.start();
+  const std::string name = commit_name_of(lost.damaged);
+  lost.damaged.kill();
+  lost.damaged.start({"--torn-commit-grace", "1s", "--give-up-commit", name});
+  ASSERT_TRUE(cluster.wait_until_ready()) << lost.damaged.output();
+  EXPECT_EQ(lost.damaged.get("/kv/last").value().status, 404);
+  EXPECT_TRUE(lost.damaged.logs("commit_unconfirmed"));
+}
+
+TEST(DamagedLastCommit, SingleServerExitsUntilThatCommitIsGivenUp) {
+  Cluster cluster(1);
+  Node& node = cluster[0];
+  ASSERT_TRUE(cluster.start({"--feature-level", "8"}));
+  ASSERT_EQ(node.put("/kv/last", "old").value().status, 200);
+  std::string name = "none";
+  // The option of the first round has no effect on the second commit.
+  for (int round = 0; round < 2; ++round) {
+    ASSERT_EQ(node.put("/kv/last", "<acknowledged>").value().status, 200);
+    node.kill();
+    damage_last_commit(node, "<acknowledged>");
+    node.start({"--give-up-commit", name});
+    ASSERT_EQ(node.wait(), Ended{.exit_code = 10}) << node.output();
+    EXPECT_TRUE(cli::run_cli({"recover", node.data_directory()}).out.contains("is damaged"));
+    name = commit_name_of(node);
+    node.start({"--give-up-commit", name});
+    ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
+    EXPECT_EQ(node.get("/kv/last").value().body, "old");
+  }
 }
 
 }  // namespace

@@ -6,7 +6,7 @@ set_target_properties(crash_recorder PROPERTIES
 
 # Builds the images of a recording and checks them.
 add_library(crash_images STATIC
-  crash_report.cc disk_model.cc image_checker.cc peer_traffic.cc power_losses.cc
+  crash_report.cc damaged_commit.cc disk_model.cc image_checker.cc peer_traffic.cc power_losses.cc
   recording.cc recording_coverage.cc recovered_image.cc sent_promises.cc sync_removal.cc)
 target_link_libraries(crash_images PUBLIC anchor_io PRIVATE anchor_warnings)
 target_compile_options(crash_images PRIVATE -Og)

@@ -34,7 +34,7 @@ class Scenario {
         {"snapshots at level 1", [&] { return load(60); }},
         {"elections at level 1", [&] { return elect(); }},
         {"install at level 1", [&] { return install("O_DSYNC raft.db", false); }},
-        {"raising the level", [&] { return raise_level(); }},
+        {"raising the level", [&] { return raise_level(6); }},
         {"first dictionary", [&] { return add_objects() && compress_with(1); }},
         {"snapshots at level 6", [&] { return load(240); }},
         {"elections at level 6", [&] { return elect(); }},
@@ -44,8 +44,10 @@ class Scenario {
         {"truncation", [&] { return truncate(); }},
         {"next dictionary", [&] { return replace_dictionary(); }},
         {"purge", [&] { return succeeds(io::HttpMethod::kPost, "/purge", "") && load(10); }},
+        {"stamping the sectors", [&] { return raise_level(8); }},
+        {"snapshots at level 8", [&] { return load(240); }},
         {"restarts", [&] { return restart(); }},
-        {"install at level 6",
+        {"install at level 8",
          [&] { return enlarge_state() && install("O_DSYNC raft.wal", false); }},
         {"planned stop", [&] { return stop(); }}};
     std::ofstream notes(cluster_.path_of(std::string(kNotesFile)));
@@ -143,10 +145,11 @@ class Scenario {
     return rejoin(lagging) && load(10);
   }
 
-  bool raise_level() {
+  bool raise_level(int level) {
     Node& follower = cluster_.follower();
     request_kill(follower, "create raft.wal");
-    return succeeds(io::HttpMethod::kPut, "/settings", R"({"feature_level": 6})") &&
+    return succeeds(io::HttpMethod::kPut, "/settings",
+                    R"({"feature_level": )" + std::to_string(level) + "}") &&
            was_killed(follower) && rejoin(follower) && load(10);
   }
 

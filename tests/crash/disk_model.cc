@@ -48,10 +48,13 @@ class DiskModel::Fates {
   bool keeps(const NameChange& change) { return loss_ == Loss::kData || is_whole(change.number); }
 
   // Returns the parts of the change that have reached the disk.
-  std::vector<Edit> remains_of(const FileChange& change) {
+  std::vector<Edit> remains_of(const FileChange& change, bool has_atomic_sectors) {
     if (change.durable) return {change.edit};
     const bool torn = change.number == interrupted_ || (loss_ == Loss::kTorn && random_.one_in(2));
-    if (torn && !change.edit.bytes.empty()) return tear(change.edit);
+    if (torn && !change.edit.bytes.empty()) {
+      const bool spoils = !has_atomic_sectors && random_.one_in(2);
+      return spoils ? spoil_sector(change.edit) : tear(change.edit);
+    }
     if (is_whole(change.number)) return {change.edit};
     return {};
   }
@@ -74,6 +77,25 @@ class DiskModel::Fates {
       if (kept) parts.push_back({at, edit.bytes.substr(at - edit.offset, next - at)});
       at = next;
     }
+    return parts;
+  }
+
+  // Keeps all sectors but one, which is half-written, zeroed or garbled. That one is mostly the
+  // first, since the others of a small commit are padding. Requires: the edit has whole sectors.
+  std::vector<Edit> spoil_sector(const Edit& edit) {
+    static const std::string kZeros(kSectorBytes, '\0');
+    static const std::string kGarbage(kSectorBytes, '\xa5');
+    const std::size_t at =
+        random_.one_in(2) ? 0 : random_.below(edit.bytes.size() / kSectorBytes) * kSectorBytes;
+    const std::size_t border = at + 1 + random_.below(kSectorBytes - 1);
+    const auto part = [&](std::size_t begin, std::size_t end) {
+      return Edit{edit.offset + begin, edit.bytes.substr(begin, end - begin)};
+    };
+    const std::array sectors{part(at, border), part(border, at + kSectorBytes),
+                             Edit{edit.offset + at, kZeros}, Edit{edit.offset + at, kGarbage}};
+    std::vector<Edit> parts{part(0, at), sectors.at(random_.below(sectors.size())),
+                            part(at + kSectorBytes, edit.bytes.size())};
+    std::erase_if(parts, [](const Edit& each) { return each.bytes.empty(); });
     return parts;
   }
 
@@ -192,7 +214,7 @@ void DiskModel::add_directory(Image& image, const Names& names, NodeId directory
     file.edits = edits_for(node.settled);
     std::uint64_t fingerprint = node.settled_fingerprint;
     for (const FileChange& change : node.changes) {
-      for (const Edit& edit : fates.remains_of(change)) {
+      for (const Edit& edit : fates.remains_of(change, name.second != "raft.wal")) {
         file.edits.push_back(edit);
         fingerprint = with_edit(fingerprint, change.number, edit);
       }

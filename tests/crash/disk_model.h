@@ -50,7 +50,8 @@ struct Image {
 
 // A server's disk, which promises only this: a sync of a file makes durable the changes of that
 // file that were complete when the sync began, a sync of a directory does the same for the names in
-// it, and a write through O_DSYNC is durable when it returns. Sectors and renames are atomic.
+// it, and a write through O_DSYNC is durable when it returns. Renames are atomic, and so are
+// sectors, except in raft.wal.
 class DiskModel {
  public:
   // The syncs at `removed_site` have no effect.

@@ -104,6 +104,8 @@ void cover_states(const Recording& recording, std::size_t server, const std::str
     coverage["a cut log at level 1"] |= after->feature_level == 1 && after->base > 0;
     coverage["a cut log at level 6"] |= before.feature_level == 6 && after->base > before.base;
     coverage["a raised feature level"] |= before.feature_level == 1 && after->feature_level == 6;
+    coverage["a stamped file"] |= before.feature_level == 6 && after->feature_level == 8;
+    coverage["a damaged last commit"] |= after->has_damaged_variant;
     coverage["values with the first dictionary"] |= after->dictionary == 1;
     coverage["values with a later dictionary"] |= after->dictionary > 1;
     coverage["a truncated log"] |= replaces_entry(before, *after);

@@ -17,12 +17,14 @@
 #include "io/storage/data_directory.h"
 #include "io/storage/log_database.h"
 #include "io/storage/log_store.h"
+#include "tests/crash/damaged_commit.h"
 
 namespace anchor::crash {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(StoredVote, boot, term, vote)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(RecoveredImage, is_member, has_founding_proposal, recovered,
-                                   copy, feature_level, dictionary, base, terms, writes)
+                                   copy, feature_level, dictionary, base, terms, writes,
+                                   has_damaged_variant)
 
 namespace {
 
@@ -84,6 +86,10 @@ Result<RecoveredImage> recover_here(const std::string& path,
     return failure(std::visit([](const auto& why) { return why.message; }, directory.error()));
   RecoveredImage image{.writes = std::string(writes.size(), '0')};
   if (auto read = read_small_files(*directory, image); !read) return std::unexpected(read.error());
+  const Result<bool> damaged = check_damaged_last_commit(path);
+  if (!damaged) return std::unexpected(damaged.error());
+  image.has_damaged_variant = *damaged;
+  // This fails if a torn commit is taken for a damaged one.
   auto opened = io::LogStore::open(*directory);
   if (!opened) return failure(storage::cause_of(opened.error()));
   if (!*opened) return image;

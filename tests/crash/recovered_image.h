@@ -33,6 +33,8 @@ struct RecoveredImage {
   std::vector<std::uint64_t> terms{0};
   // For each write of the recording, '1' if the snapshot or the log has it, and otherwise '0'.
   std::string writes{};
+  // A flipped bit in its last commit was tried, and recognised as damage.
+  bool has_damaged_variant = false;
 
   std::uint64_t last_index() const { return base + terms.size() - 1; }
 };

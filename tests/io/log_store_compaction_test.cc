@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -390,6 +391,26 @@ TEST(LogStoreWriteAhead, FileFollowsFreeSpace) {
   member.kill();
   member.restart();
   EXPECT_EQ(member.recovered().entries, entries_of(1, last, 1));
+}
+
+TEST(LogStoreWriteAhead, DamagedLastCommitIsRefusedFromLevel8On) {
+  for (const std::uint64_t level : {7, 8}) {
+    Member member;
+    ASSERT_TRUE(member.raise_to_level_3());
+    ASSERT_TRUE(member.commit({.id = {}, .entries = entries_of(1, 2, 1)}));
+    ASSERT_TRUE(member.commit({.id = {}, .features = raft::FeatureNote{level}}));
+    ASSERT_TRUE(member.commit({.id = {}, .entries = {entry_of(3, 1)}}));
+    member.kill();
+    const std::string path = member.path_of("raft.wal");
+    const std::size_t at = read_file(path).value()->text().find("3@1");
+    std::fstream(path).seekp(static_cast<std::streamoff>(at)).put('2');
+    if (level == 8) {
+      EXPECT_THROW(member.restart(), std::runtime_error);
+      std::fstream(path).seekp(static_cast<std::streamoff>(at)).put('3');
+    }
+    member.restart();
+    EXPECT_EQ(member.recovered().entries, entries_of(1, level == 8 ? 3 : 2, 1));
+  }
 }
 
 // A log of which the first 20,000 entries are cut, and the next 5,000 committed.

@@ -71,10 +71,10 @@ bool must_survive(const Case& given, const std::string& history) {
   return holders.size() >= 2;
 }
 
-std::string lines_of(const Case& given, const std::string& history) {
-  std::string lines =
-      "feature-level 5\nelection-timeout 200ms\nheartbeat-interval 60ms\ntorn-commit-grace "
-      "1500ms\nelect n1\nput a old\nwait 1ms\n";
+std::string lines_of(const Case& given, const std::string& history, int level) {
+  std::string lines = "feature-level " + std::to_string(level) +
+                      "\nelection-timeout 200ms\nheartbeat-interval 60ms\ntorn-commit-grace "
+                      "1500ms\nelect n1\nput a old\nwait 1ms\n";
   const auto add = [&lines](const char* verb, const std::string& servers, const char* rest) {
     for (const char server : servers)
       lines.append(verb).append(" n").append(1, server).append(rest);
@@ -99,7 +99,7 @@ TEST_P(SmallDoubts, WriteSurvivesIfItsHolderHasAnsweredAnyStart) {
   const Case& given = kCases.at(GetParam());
   std::size_t losses = 0;
   for (const std::string& history : all_histories()) {
-    std::string lines = lines_of(given, history);
+    std::string lines = lines_of(given, history, 5);
     if (must_survive(given, history))
       lines += "expect a-leader within 5s\nget a\nexpect answer found is new\n";
     const SimulationResult result = replay(trace_of(lines));
@@ -108,6 +108,16 @@ TEST_P(SmallDoubts, WriteSurvivesIfItsHolderHasAnsweredAnyStart) {
   }
   // The damage does hit the write.
   EXPECT_EQ(losses > 0, (given.lagging + given.damaged).size() == 2);
+}
+
+TEST_P(SmallDoubts, WriteInStampedCommitAlwaysSurvives) {
+  for (const std::string& history : all_histories()) {
+    const std::string lines = lines_of(kCases.at(GetParam()), history, 8) +
+                              "expect a-leader within 5s\nget a\nexpect answer found is new\n";
+    const SimulationResult result = replay(trace_of(lines));
+    ASSERT_FALSE(result.violation) << history << ": " << result.violation->detail << "\n" << lines;
+    ASSERT_FALSE(result.beyond_repair) << history;
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Each, SmallDoubts, testing::Range<std::size_t>(0, kCases.size()));

@@ -49,9 +49,13 @@ std::vector<WrittenCommit> commits_in(const std::string& path) {
   const std::string bytes = contents_of_file(path);
   std::vector<WrittenCommit> commits;
   for (std::size_t at = 0; at + 4096 <= bytes.size(); at += 4096) {
-    std::memcpy(&fields, bytes.data() + at + 16, sizeof(fields));
-    if (fields.offset == at)
-      commits.push_back({fields.number, at, 32 + std::size_t{fields.item_bytes}});
+    // A stamped commit has a stamp, and then two equal headers.
+    const std::string header = bytes.substr(at + 8, 48);
+    const bool stamped = header == bytes.substr(at + 56, 48) && header != std::string(48, '\0');
+    std::memcpy(&fields, bytes.data() + at + (stamped ? 24 : 16), sizeof(fields));
+    if (fields.offset != at) continue;
+    const std::size_t size = (stamped ? 96 : 32) + std::size_t{fields.item_bytes};
+    commits.push_back({fields.number, at, stamped ? size + 8 + (size - 1) / 496 * 16 : size});
   }
   std::ranges::sort(commits, std::greater(), &WrittenCommit::number);
   return commits;

@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/repair/repair.h"
@@ -85,18 +86,18 @@ class IncompleteCommit : public testing::Test {
   }
   void stop_others_after_snapshot() {
     before_question_ = [this](const std::string&) {
-      if (repair_.damage().snapshot_index != Index()) others_.clear();
+      if (repair_->damage().snapshot_index != Index()) others_.clear();
     };
   }
 
   // Returns whether the repair is over by then.
   bool run_until(Duration end) {
-    for (; now_ < Instant(end) && !repair_.outcome(); now_ += 10ms) {
-      if (const auto call = repair_.step(now_)) repair_.answered(now_, ask(*call));
+    for (; now_ < Instant(end) && !repair_->outcome(); now_ += 10ms) {
+      if (const auto call = repair_->step(now_)) repair_->answered(now_, ask(*call));
     }
-    return repair_.outcome().has_value();
+    return repair_->outcome().has_value();
   }
-  const Mended& mended() const { return std::get<Mended>(repair_.outcome().value()); }
+  const Mended& mended() const { return std::get<Mended>(repair_->outcome().value()); }
   Terms fetched() const {
     Terms terms;
     for (const auto& [index, record] : mended().mends.records)
@@ -108,9 +109,64 @@ class IncompleteCommit : public testing::Test {
   std::function<void(const std::string&)> before_question_ = [](const std::string&) {};
   sim::VirtualFiles files_of_others_;
   sim::VirtualFiles files_;
-  Repair repair_{damage(), files_};
+  std::optional<Repair> repair_{std::in_place, damage(), files_};
   Instant now_{};
 };
+
+// The commit was written whole, and had the entries 3 and 4.
+class DamagedCommit : public IncompleteCommit {
+ protected:
+  void begin(raft::LogPosition end = {Index(4), Term(3)}, bool given_up = false) {
+    Damage found = damage();
+    found.damaged_commit = end;
+    found.gives_up_commit = given_up;
+    repair_.emplace(found, files_);
+  }
+};
+
+TEST_F(DamagedCommit, IsAwaitedUntilOneMemberHasSuppliedAllOfIt) {
+  begin();
+  others_["n2"].log = {1, 1, 3};
+  EXPECT_FALSE(run_until(100s));
+  EXPECT_TRUE(repair_->progress().ends_with("--give-up-commit n1-0")) << repair_->progress();
+  others_["n2"].log = {1, 1, 3, 3};
+  ASSERT_TRUE(run_until(101s));
+  EXPECT_EQ(fetched(), (Terms{3, 3}));
+  EXPECT_FALSE(mended().doubt->timed_out);
+}
+
+TEST_F(DamagedCommit, IsNotSuppliedByLongerLogOfEarlierTerm) {
+  begin();
+  others_["n2"].log = {1, 1, 2, 2, 2};
+  EXPECT_FALSE(run_until(100s));
+}
+
+TEST_F(DamagedCommit, WithUnknownEndIsAwaitedUntilLeaderAnswers) {
+  begin(storage::kUnknownCommitEnd);
+  others_["n2"].log = {1, 1, 3, 3};
+  EXPECT_FALSE(run_until(100s));
+  others_["n2"].leads = true;
+  ASSERT_TRUE(run_until(101s));
+  EXPECT_EQ(fetched(), (Terms{3, 3}));
+}
+
+TEST_F(DamagedCommit, IsDroppedWhenAllMembersHaveAnswered) {
+  begin();
+  others_ = {{"n2", {{1, 1}}}, {"n3", {{1, 1}}}};
+  ASSERT_TRUE(run_until(1s));
+  EXPECT_TRUE(mended().doubt->lacks_damaged);
+}
+
+TEST_F(DamagedCommit, HasGracePeriodIfItIsGivenUp) {
+  begin({Index(4), Term(3)}, true);
+  ASSERT_TRUE(run_until(31s));
+  EXPECT_TRUE(mended().doubt->timed_out);
+}
+
+TEST_F(DamagedCommit, WithoutEntriesNeedsNoOperator) {
+  begin({});
+  EXPECT_TRUE(run_until(31s));
+}
 
 TEST_F(IncompleteCommit, IsReplacedByMostUpToDateLogUpToOwnTerm) {
   others_ = {{"n2", {{1, 1, 2, 2, 2, 2}}}, {"n3", {{1, 1, 1, 3, 4}, 4}}};
@@ -152,7 +208,7 @@ TEST_F(IncompleteCommit, AnswerThatCannotBeStoredEndsTheStart) {
   others_["n2"].log = {1, 1, 3};
   files_.fail_after(2);
   ASSERT_TRUE(run_until(1s));
-  EXPECT_EQ(std::get<Refused>(*repair_.outcome()).way_out, Refused::WayOut::kRestart);
+  EXPECT_EQ(std::get<Refused>(*repair_->outcome()).way_out, Refused::WayOut::kRestart);
 }
 
 TEST_F(IncompleteCommit, TakesNothingFromContradictingLog) {
@@ -184,8 +240,8 @@ TEST_F(IncompleteCommit, NeedlessSnapshotDoesNotHideLongerLogBehindOlderOne) {
 TEST_F(IncompleteCommit, DownloadOfSnapshotContinuesAfterLostAnswer) {
   others_["n2"] = {.log = {1, 1, 3}, .snapshot = snapshot_at(3, 3)};
   std::vector<std::uint64_t> offsets;
-  for (; now_ < Instant(5s) && repair_.damage().snapshot_index == Index(); now_ += 10ms) {
-    const auto call = repair_.step(now_);
+  for (; now_ < Instant(5s) && repair_->damage().snapshot_index == Index(); now_ += 10ms) {
+    const auto call = repair_->step(now_);
     if (!call) continue;
     Result<Answer> given = ask(*call);
     if (call->question.snapshot) {
@@ -193,10 +249,10 @@ TEST_F(IncompleteCommit, DownloadOfSnapshotContinuesAfterLostAnswer) {
       if (offsets.size() == 1) given->chunk = Bytes::copy_of(given->chunk.text().substr(0, 10));
       if (offsets.size() == 2) given = failure("connection reset");
     }
-    repair_.answered(now_, given);
+    repair_->answered(now_, given);
   }
   EXPECT_EQ(offsets, (std::vector<std::uint64_t>{0, 10, 10}));
-  EXPECT_EQ(repair_.damage().snapshot_index, Index(3));
+  EXPECT_EQ(repair_->damage().snapshot_index, Index(3));
 }
 
 TEST_F(IncompleteCommit, KeepsFetchedEntriesThatFollowFetchedSnapshot) {
@@ -213,7 +269,7 @@ TEST_F(IncompleteCommit, DropsFetchedEntriesThatFetchedSnapshotContradicts) {
   others_["n3"].log = {1, 1, 2, 2};
   stop_others_after_snapshot();
   ASSERT_TRUE(run_until(60s));
-  EXPECT_EQ(repair_.damage().snapshot_index, Index(3));
+  EXPECT_EQ(repair_->damage().snapshot_index, Index(3));
   EXPECT_EQ(fetched(), Terms());
 }
 
@@ -238,7 +294,7 @@ TEST_F(IncompleteCommit, FindsEntryThatReachesMemberAfterItsFirstAnswer) {
 TEST_F(IncompleteCommit, KnownLossOutlastsGracePeriod) {
   others_["n2"] = {.log = {1, 1, 2}, .acknowledged = 3};
   EXPECT_FALSE(run_until(60s));
-  EXPECT_FALSE(repair_.only_doubts());
+  EXPECT_FALSE(repair_->only_doubts());
   others_["n3"].log = {1, 1, 3};
   ASSERT_TRUE(run_until(61s));
   EXPECT_TRUE(mended().doubt->was_acknowledged);
