@@ -374,7 +374,7 @@ void Server::become_member(ResumeMember member) {
   if (record_) record_->set_cluster_id(hex16(node_->raft().state().cluster_id.value()));
   if (shutdown_.begun()) node_->take(Stopping());
   sampler_.set_node(*node_);
-  admission_.set_node(*node_);
+  admission_.set_node(*node_, transport_, directory_);
   clients_.set_node(*node_, transport_, directory_);
   if (const auto warning = lone_server_warning(options_, node_->raft().configuration()))
     log_.warn(*warning);

@@ -7,11 +7,13 @@
 #include "cli/files/new_directory.h"
 #include "cli/http/answer.h"
 #include "core/base/text.h"
+#include "core/codec/standing_codec.h"
 #include "core/raft/types/successor.h"
 #include "io/net/host_port.h"
 #include "io/net/server_name.h"
 #include "io/storage/file.h"
 #include "io/storage/offline_directory.h"
+#include "io/storage/split_notes.h"
 
 namespace anchor::cli {
 namespace {
@@ -26,6 +28,12 @@ std::string start_command(const std::string& directory, const raft::Member& memb
          " --listen " + shell_word(peer.host) + " --port " + std::to_string(peer.port) +
          " --http-port " + std::to_string(http.port) +
          (http.host == peer.host ? "" : " --http-listen " + shell_word(http.host));
+}
+
+Result<void> note_old_members(const std::string& directory, const Predecessor& old) {
+  if (!old.members || old.members->members.empty()) return {};
+  const Bytes note = codec::encode_standing(MemberStanding{old.cluster_id, *old.members});
+  return io::replace_file(directory, io::kOldMembersFile, note.view());
 }
 
 }  // namespace
@@ -66,8 +74,8 @@ Result<void> NewCluster::check() const {
   return {};
 }
 
-std::expected<Json, Failure> NewCluster::write(kv::Store store,
-                                               std::optional<raft::ClusterId> predecessor) const {
+std::expected<Json, Failure> NewCluster::write(
+    kv::Store store, const std::optional<Predecessor>& predecessor) const {
   raft::Member first = member;
   if (auto address = io::parse_host_port(first.address); address && first.http_address.empty()) {
     address->port += kHttpPortDistance;
@@ -82,7 +90,10 @@ std::expected<Json, Failure> NewCluster::write(kv::Store store,
     }
     store.skip_ahead(revision_gap);
   }
-  if (predecessor) id = successor_id(*predecessor, id.value());
+  if (predecessor) {
+    id = predecessor->is_recovered ? recovered_id(predecessor->cluster_id, id.value())
+                                   : successor_id(predecessor->cluster_id, id.value());
+  }
   Json description{{"directory", directory},
                    {"cluster_id", hex16(id.value())},
                    {"revision", store.revision().value()},
@@ -93,7 +104,8 @@ std::expected<Json, Failure> NewCluster::write(kv::Store store,
   if (store.access().enabled()) description["access_control"] = true;
   const auto created = create_directory_with(
       directory, [&](const std::string& path, const CheckSignals&) -> std::expected<void, Failure> {
-        const Result<void> written = io::write_data_directory(path, id, first, std::move(store));
+        Result<void> written = io::write_data_directory(path, id, first, std::move(store));
+        if (written && predecessor) written = note_old_members(path, *predecessor);
         if (!written) return std::unexpected(unwritable(written.error()));
         return {};
       });

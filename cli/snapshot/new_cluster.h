@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <optional>
 #include <string>
 
 #include "cli/command/arguments.h"
@@ -11,6 +12,13 @@
 #include "io/storage/offline_directory.h"
 
 namespace anchor::cli {
+
+// The cluster of anchor that the data of a new one comes from.
+struct Predecessor {
+  raft::ClusterId cluster_id;
+  raft::SharedConfiguration members{};  // may be null
+  bool is_recovered = false;            // the data is that of a member's directory, not a backup
+};
 
 // The data directory of a new cluster with one member, as restore, recover and import write it.
 struct NewCluster {
@@ -26,9 +34,8 @@ struct NewCluster {
   Result<void> check() const;
 
   // Writes the directory. Returns a description, with the command that starts the server.
-  // `predecessor` is the cluster of anchor that the data comes from, if any.
   std::expected<nlohmann::ordered_json, Failure> write(
-      kv::Store store, std::optional<raft::ClusterId> predecessor) const;
+      kv::Store store, const std::optional<Predecessor>& predecessor) const;
 };
 
 // Prints the result of NewCluster::write(), and what to do next.

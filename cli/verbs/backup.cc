@@ -313,7 +313,8 @@ ExitCode BackupRestoreVerb::run(const Context& context) const {
   // Clients may have seen any revision of any cluster in the backup as a fencing token.
   NewCluster cluster = cluster_;
   cluster.revision_gap += std::max(source->highest_revision(), revision) - revision;
-  const auto written = cluster.write(std::move(*replay).take_store(), cluster_id);
+  const Predecessor old{cluster_id, replay->meta().configuration};
+  const auto written = cluster.write(std::move(*replay).take_store(), old);
   if (!written) return report(written.error(), context);
   description.update(*written);
   print_new_cluster(description, context);

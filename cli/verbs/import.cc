@@ -153,7 +153,9 @@ ExitCode ImportVerb::write_directory(const io::KeySet& keys, const Context& cont
   if (options_.dry_run)
     return print_result(keys, {std::vector(keys.keys().size(), KeyOutcome::kCreated)}, context);
   const auto written = cluster_.write(
-      *std::move(store), origin ? std::optional(origin->meta.cluster_id) : std::nullopt);
+      *std::move(store),
+      origin ? std::optional(Predecessor{origin->meta.cluster_id, origin->meta.configuration})
+             : std::nullopt);
   if (!written) return report(written.error(), context);
   print_new_cluster(*written, context);
   return ExitCode::kOk;

@@ -200,20 +200,24 @@ class RecoverVerb final : public Verb {
     arguments.text("--into", "DIR", "write this directory instead of DIR.recovered",
                    cluster_.directory);
     declare_stop_before(arguments, stop_.before);
+    arguments.flag("--rehearsal",
+                   "with --keep: write an unrelated cluster, which neither replaces the old one "
+                   "nor needs it to be stopped",
+                   is_rehearsal_);
     arguments.flag("-y,--yes", "do not ask for confirmation", yes_);
     cluster_.declare_revision_gap(arguments);
   }
   Result<void> check(const GlobalOptions&) const override {
     if (paths_.empty() && !keep_)
       return failure("name the data directories of the surviving servers");
-    if (!keep_ && (yes_ || !cluster_.directory.empty()))
-      return failure("--yes and --into require --keep DIR");
+    if (!keep_ && (yes_ || is_rehearsal_ || !cluster_.directory.empty()))
+      return failure("--yes, --rehearsal and --into require --keep DIR");
     if (keep_ == "" || std::ranges::count(paths_, "") > 0)
       return failure("the name of a directory is empty");
     return io::check_no_tilde(cluster_.directory);
   }
   bool asks_servers() const override { return false; }
-  bool needs_credentials() const override { return keep_.has_value(); }
+  bool needs_credentials() const override { return keep_ && !is_rehearsal_; }
   ExitCode run(const Context& context) const override;
 
  private:
@@ -225,6 +229,7 @@ class RecoverVerb final : public Verb {
   std::optional<std::string> keep_;
   storage::ReplayStop stop_;
   bool yes_ = false;
+  bool is_rehearsal_ = false;
   NewCluster cluster_;
 };
 
@@ -269,7 +274,8 @@ std::expected<Json, Failure> RecoverVerb::keep(const std::vector<Survivor>& surv
     cluster.member.http_address = self->http_address;
   }
   auto allowed = check_vacant(cluster.directory);
-  if (allowed) allowed = check_no_leader(survivors, kept.data->cluster_id, context);
+  if (allowed && !is_rehearsal_)
+    allowed = check_no_leader(survivors, kept.data->cluster_id, context);
   if (!allowed) return std::unexpected(allowed.error());
   context.console.out.flush();
   if (kept.data->stopped_early()) warn_of_dropped(*kept.data, kept.path, context);
@@ -278,7 +284,8 @@ std::expected<Json, Failure> RecoverVerb::keep(const std::vector<Survivor>& surv
     return std::unexpected(
         Failure{ExitCode::kUsage, "not confirmed; nothing was written", "add --yes"});
   }
-  auto written = cluster.write(kept.data->state, kept.data->cluster_id);
+  const Predecessor old{kept.data->cluster_id, kept.data->log.configuration(), true};
+  auto written = cluster.write(kept.data->state, is_rehearsal_ ? std::nullopt : std::optional(old));
   if (!written && written.error().code == ExitCode::kLocalFile)
     written.error().hint += " --into DIR writes elsewhere";
   return written;
@@ -305,9 +312,12 @@ ExitCode RecoverVerb::run(const Context& context) const {
     return report(beyond_log(*stop_.before, best.data->applied_index), context);
   if (stop_.before && !keep_) warn_of_dropped(*best.data, best.path, context);
   const std::string warning =
-      "The old cluster's servers must stay off until their directories are moved aside: if a "
-      "majority of them returns and "
-      "cannot reach the new cluster, it serves as the old one.";
+      is_rehearsal_
+          ? "This is a rehearsal: the old cluster never yields to the new one, so keep clients "
+            "away from the new one."
+          : "The old cluster's servers must stay off until their directories are moved aside: if a "
+            "majority of them returns and "
+            "cannot reach the new cluster, it serves as the old one.";
   result["recommended"] = best.path;
   result["warning"] = warning;
   if (!json) {

@@ -175,7 +175,9 @@ class RestoreVerb final : public Verb {
       return report(vacant.error(), context);
     auto snapshot = load_snapshot(path_, context);
     if (!snapshot) return report(snapshot.error(), context);
-    const auto written = cluster_.write(std::move(snapshot->store), snapshot->meta.cluster_id);
+    const auto written =
+        cluster_.write(std::move(snapshot->store),
+                       Predecessor{snapshot->meta.cluster_id, snapshot->meta.configuration});
     if (!written) return report(written.error(), context);
     print_new_cluster(*written, context);
     return ExitCode::kOk;

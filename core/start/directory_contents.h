@@ -9,6 +9,7 @@
 #include "core/codec/standing_codec.h"
 #include "core/discovery/founding.h"
 #include "core/discovery/joining.h"
+#include "core/discovery/standing.h"
 #include "core/discovery/takeover.h"
 #include "core/repair/repair.h"
 #include "core/storage/salvage.h"
@@ -37,6 +38,8 @@ struct IntactMember {
   // A restore or an import has written the directory, and no server has led with it.
   bool is_unused_copy = false;
   std::uint64_t feature_level = kv::kFeatureLevel;
+  // False until the member has taken part in an election. An unused copy never has.
+  bool has_served = true;
 };
 struct DamagedMember {
   raft::ServerId id;
@@ -82,6 +85,9 @@ struct Contents {
   // Set if the directory was moved away under its server: where the server continued, or empty if
   // no other path is known.
   std::optional<std::string> successor{};
+  // Set if the server has yielded to another cluster (core/discovery/split_watch.h): the reason,
+  // or empty if that is unknown.
+  std::optional<std::string> yielded{};
   // A forced start was interrupted while it replaced the files.
   bool has_replacement = false;
   bool has_database = false;
@@ -94,6 +100,8 @@ struct Contents {
   std::optional<Result<FoundingProposal>> proposal{};
   std::optional<Result<JoinToken>> join_token{};
   std::optional<EtcdFolder> etcd_folder{};
+  // The cluster from which a restore or a recovery has made the directory.
+  std::optional<Result<MemberStanding>> old_cluster{};
 
   // Each of these takes the time and the memory for all keys.
   MemberData member{};

@@ -22,10 +22,15 @@ namespace anchor::start {
 //  4. No answering server runs a successor, or is about to. Each would acknowledge writes that the
 //     other lacks.
 // Only the operator can know that the silent members are gone.
+//
+// Rules 3 and 4 also decide the first start of a directory that a restore or a recovery has written
+// for an old member's address. That start makes a new cluster in the member's place too.
 class ForcedStart {
  public:
   // Members that run have until `patience_ends` to elect a leader. Requires: the plan is Force.
   ForcedStart(const storage::Salvaged& data, const Options& options, Instant patience_ends);
+  // For such a first start. Requires: the plan is ResumeCopy.
+  ForcedStart(const MemberStanding& old, const Options& options, Instant patience_ends);
 
   // Returns the addresses to ask.
   const std::set<std::string>& begin_round();
@@ -37,6 +42,8 @@ class ForcedStart {
   const std::vector<std::string>& running() const { return running_; }
 
  private:
+  std::string advice_beside_leader() const;
+  std::string advice_beside_quorum(const std::string& names) const;
   bool has_quorum(const raft::Configuration& members) const;
 
   raft::ClusterId cluster_id_;
@@ -45,6 +52,7 @@ class ForcedStart {
   std::vector<raft::Configuration> configurations_;
   std::set<std::string> addresses_;
   Instant patience_ends_;
+  bool is_first_start_ = false;
   std::vector<std::string> running_;
   std::set<raft::ServerId> answering_;
 };

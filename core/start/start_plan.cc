@@ -140,7 +140,23 @@ Plan refuse_other_id(const Options& options, const raft::ServerId& id) {
                                ", not of " + options.self.id.name() + "; an id never changes");
 }
 
-Plan plan_intact(const IntactMember& member, const Options& options) {
+// Changes the plan for the first start of a restored or recovered directory. At another address
+// than an old member's it takes no member's place, as in a rehearsal.
+Plan with_old_cluster(Plan plan, const Result<MemberStanding>& old, const Options& options) {
+  if (!old) {
+    return refuse(kStorage,
+                  options.dir + "/old-members: " + old.error().message +
+                      ". Make sure that the old servers are stopped, and delete the file");
+  }
+  if (std::ranges::count(old->members.members, options.self.address, &raft::Member::address) > 0) {
+    plan.next = ResumeCopy{*old};
+  } else {
+    plan.steps.push_back(kForgetOldCluster);
+  }
+  return plan;
+}
+
+Plan plan_intact(const IntactMember& member, const Contents& contents, const Options& options) {
   if (!member.knows_members) {
     const auto why = storage::refusal(
         "the list of members is missing: no entry of the log and no snapshot contains it");
@@ -150,7 +166,8 @@ Plan plan_intact(const IntactMember& member, const Options& options) {
   Plan plan{{kCountStart, kForgetRequests}, Resume{}, member.id, member.accepts_hosts};
   if (member.is_unused_copy) plan.accepts_hosts = hosts_of_new_cluster(member.feature_level);
   if (!plan.accepts_hosts) plan.steps.push_back(kStoreAcceptsHosts);
-  return plan;
+  if (!contents.old_cluster || member.has_served) return plan;
+  return with_old_cluster(std::move(plan), *contents.old_cluster, options);
 }
 
 Plan plan_damaged(const DamagedMember& member, const Options& options) {
@@ -171,7 +188,8 @@ Plan plan_damaged(const DamagedMember& member, const Options& options) {
 Plan plan_member(const Contents& contents, const Options& options) {
   const MemberData& data = contents.member;
   if (const auto* error = std::get_if<Error>(&data)) return {.next = Refuse{kStorage, *error}};
-  if (const auto* intact = std::get_if<IntactMember>(&data)) return plan_intact(*intact, options);
+  if (const auto* intact = std::get_if<IntactMember>(&data))
+    return plan_intact(*intact, contents, options);
   if (const auto* damaged = std::get_if<DamagedMember>(&data))
     return plan_damaged(*damaged, options);
   if (std::holds_alternative<InterruptedCommit>(data))
@@ -340,6 +358,7 @@ Plan plan_beginning(const Contents& contents, const Options& options) {
             "delete " +
             options.dir + "/outdated to start without the later writes");
   }
+  if (contents.yielded) return {.next = refusal_after_yield(options.dir, *contents.yielded)};
   if (contents.has_replacement)
     return undecided(contents, options, {{kFinishReplacement}, PlanAgain{}});
   if (auto plan = plan_etcd_folder(contents, options)) return *std::move(plan);
@@ -369,6 +388,16 @@ Plan plan_start(const Contents& contents, const Options& options) {
 Plan plan_join(const Options& options) {
   // The token is never zero, which stands for a request by an operator.
   return join_with({options.self.id, mix64(options.seed) | 1}, options, {kStoreJoinToken});
+}
+
+Refuse refusal_after_yield(const std::string& dir, const std::string& reason) {
+  const std::string known =
+      reason.empty() ? "see 'Old servers that return' in docs/operate/moving-data.md. To continue "
+                       "this server's cluster, stop all servers of the other one"
+                     : reason;
+  return {kIdentity,
+          {"not serving, because this server has yielded to another cluster; its data is kept: " +
+           known + ", delete " + dir + "/yielded, and start this server again"}};
 }
 
 Refuse refusal_of_repair(const std::string& cause, const repair::Refused& refused) {

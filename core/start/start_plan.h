@@ -46,6 +46,7 @@ enum class Step : std::uint8_t {
   // Removes the proposal and the token. If the member's files are lost later, these must not decide
   // how the server begins.
   kForgetRequests,
+  kForgetOldCluster,
   kStoreJoinToken,
   // The first start creates the cluster of an unused copy. It stores whether that cluster accepts
   // hosts, which the certificate decides.
@@ -77,6 +78,10 @@ enum class Load : std::uint8_t { kMember, kSalvaged, kEtcdData };
 struct PlanAgain {};
 
 struct Resume {};
+// Resumes a restored or recovered directory, unless a member of the old cluster objects.
+struct ResumeCopy {
+  MemberStanding old;
+};
 // Asks the other members for what the damaged directory lacks.
 struct AskForRepair {};
 // Bootstraps a cluster together with other servers, or alone if none are expected.
@@ -106,7 +111,9 @@ struct Force {};
 
 struct Plan {
   std::vector<Step> steps{};  // none before Refuse and Load
-  std::variant<Refuse, Load, PlanAgain, Resume, AskForRepair, Create, Join, TakeOver, Force> next;
+  std::variant<Refuse, Load, PlanAgain, Resume, ResumeCopy, AskForRepair, Create, Join, TakeOver,
+               Force>
+      next;
   // The server's certificate must fit these two, which are assumptions before Load and PlanAgain.
   raft::ServerId id{};
   // Whether the cluster identifies members by their hosts; nullopt if the certificate decides.
@@ -121,6 +128,9 @@ Plan plan_start(const Contents& contents, const Options& options);
 Plan plan_join(const Options& options);
 // Returns why a member cannot start whose repair has this outcome.
 Refuse refusal_of_repair(const std::string& cause, const repair::Refused& refused);
+// Returns why a server does not start that has yielded. `reason` ends with what must be done before
+// the server may serve again, or is empty.
+Refuse refusal_after_yield(const std::string& dir, const std::string& reason);
 
 inline constexpr const char* kSeeEtcdPage = ". See docs/operate/in-place-of-etcd.md";
 

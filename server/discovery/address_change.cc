@@ -37,8 +37,7 @@ AddressChange::AddressChange(uv_loop_t* loop, const Options& options, bool keeps
               [this](const PeerSearch::Found& found) {
                 node_.peers().found(found.first, found.second);
               },
-          .replaced =
-              [this](const std::string& address) { admission_.on_cluster_replaced(address); }});
+          .replaced = [this](const std::string& address) { admission_.take_successor(address); }});
 }
 
 void AddressChange::register_address() {

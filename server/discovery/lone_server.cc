@@ -17,6 +17,11 @@ bool is_this_server(const std::string& peer, const Options& options) {
 
 std::string how_to_change_cluster(const Options& options, const std::string& peers) {
   const std::string kept = options.dir + ".old";
+  if (options.as_etcd) {
+    return "stop it, run 'mv " + options.dir + " " + kept + "', run 'etcdctl member add' in the " +
+           "other cluster, and start it with the options which that prints; its keys stay in " +
+           kept;
+  }
   const std::string with = options.peers.empty() ? " with --peers " + peers
                            : peers.empty()
                                ? " again"

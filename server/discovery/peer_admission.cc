@@ -15,9 +15,6 @@
 namespace anchor::server {
 namespace {
 
-// The index of the entry with a cluster's first configuration.
-constexpr raft::Index kFounding{1};
-
 // After a crash, the connection of the previous process may seem open for up to this time.
 constexpr Duration kDuplicatePatience = 10s;
 // Longer than it takes to connect again: without a refusal for this time, the duplicate is gone.
@@ -82,7 +79,15 @@ PeerAdmission::PeerAdmission(const uv_loop_t* loop, const Options& options, std:
       handlers_(std::move(handlers)),
       strangers_(1, kStrangerPeriod) {}
 
+void PeerAdmission::set_node(Node& node, io::PeerTransport& transport,
+                             const io::DataDirectory& directory) {
+  node_ = &node;
+  split_.emplace(options_, node, transport, directory, log_,
+                 [this](const std::string& address) { take_successor(address); });
+}
+
 void PeerAdmission::turn() {
+  if (!handlers_.shuts_down()) split_->turn(now());
   if (replaced_ && now() >= replaced_->exit_at) exit_with(log_, kExitIdentity, replaced_->advice);
 }
 
@@ -137,12 +142,14 @@ std::optional<io::PeerRefusal> PeerAdmission::refuse(const io::PeerHello& hello,
     using enum raft::HelloRefusal::Kind;
     case kReplaced:
       refusal.replaced = true;
+      split_->called_by(hello);
       if (!strangers_.admits(now())) break;
       log_.warn("refused " + peer + " at " + hello.address +
                 ", a member of the cluster that this one has replaced: stop it, move its directory "
                 "aside, since that may have newer writes, and let it join");
       break;
     case kOtherCluster:
+      split_->called_by(hello);
       note_stranger(hello);
       break;
     case kRemoved:
@@ -192,7 +199,11 @@ std::vector<std::string> PeerAdmission::recorded_addresses(const raft::ServerId&
 }
 
 std::optional<io::PeerRefusal> PeerAdmission::on_unrecorded(const io::PeerHello& hello) {
-  if (node_ == nullptr || hello.cluster_id != node_->raft().state().cluster_id) return std::nullopt;
+  if (node_ == nullptr) return std::nullopt;
+  if (hello.cluster_id != node_->raft().state().cluster_id) {
+    split_->called_by(hello);
+    return std::nullopt;
+  }
   const auto removed_at = raft::removed_at(node_->raft(), hello.peer);
   saw_unrecorded_ |= !removed_at;
   if (!removed_at) return std::nullopt;
@@ -200,19 +211,8 @@ std::optional<io::PeerRefusal> PeerAdmission::on_unrecorded(const io::PeerHello&
 }
 
 void PeerAdmission::note_stranger(const io::PeerHello& hello) {
-  const raft::Raft& raft = node_->raft();
   const std::string problem =
       hello.peer.id.name() + " belongs to another cluster, which lists " + id_ + " as a member";
-  // That member has probably lost its disk, and was started without --peers. If this server holds
-  // no data, nothing is lost by ending it, and clients cannot mistake it for that member.
-  const bool founded_by_mistake = raft.configuration().members.size() == 1 &&
-                                  raft.log().configuration_index() == kFounding &&
-                                  !options_.bootstrap_expect && !node_->held_data();
-  if (founded_by_mistake) {
-    exit_with(log_, kExitIdentity,
-              problem + ", but this data directory does not belong to that member. Remove " + id_ +
-                  " from that cluster, then let it join again with an empty directory");
-  }
   // Check the address, since operators may copy it into a command.
   if (io::check_server_id(hello.peer.id.name()) && io::check_dialled_address(hello.address)) {
     stranger_ = {.advice = problem + ": run 'anchorctl member remove " + id_ +
@@ -270,14 +270,19 @@ void PeerAdmission::on_start_refused(const io::PeerHello& peer, raft::StartRefus
 }
 
 void PeerAdmission::on_cluster_replaced(const std::string& address) {
+  split_->suspect(address);
+}
+
+void PeerAdmission::take_successor(const std::string& address) {
   if (replaced_) return;
   const std::string cause = "this server's cluster was replaced: " + address +
                             " belongs to a new cluster that was restored or recovered from it";
   if (!node_->take_cluster_replaced()) {
     if (!strangers_.admits(now())) return;
-    return log_.error(cause +
-                      ". This server has had a leader since its start, so both clusters may accept "
-                      "writes: stop one of them");
+    return log_.error(address +
+                      " belongs to a new cluster that was restored or recovered from this one. "
+                      "This server continues, because it has had a leader since its start. While "
+                      "servers of both clusters run, both may accept writes: stop those of one");
   }
   replaced_ = {.advice = cause + ". To let this server join the new cluster, " +
                          how_to_change_cluster(options_, address),

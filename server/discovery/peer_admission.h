@@ -10,6 +10,8 @@
 #include "core/discovery/joining.h"
 #include "io/net/name_cache.h"
 #include "io/peer/peer_transport.h"
+#include "io/storage/data_directory.h"
+#include "server/discovery/split_guard.h"
 #include "server/node/node.h"
 #include "server/options/options.h"
 #include "server/process/connection_log.h"
@@ -42,8 +44,8 @@ class PeerAdmission final : public io::PeerTransportHandler {
   PeerAdmission(const uv_loop_t* loop, const Options& options, std::string id, Log& log,
                 ConnectionLog& connections, Handlers handlers);
 
-  // Call when this server has become a member. `node` must outlive all calls.
-  void set_node(Node& node) { node_ = &node; }
+  // Call when this server has become a member. The arguments must outlive all calls.
+  void set_node(Node& node, io::PeerTransport& transport, const io::DataDirectory& directory);
   // Takes a request to join the cluster or to register a new address. Calls `answered` once:
   // immediately if the request is refused, otherwise in a later turn. Requires: there is a node.
   void take_join(JoinRequest request, std::function<void(JoinReply)> answered);
@@ -56,6 +58,8 @@ class PeerAdmission final : public io::PeerTransportHandler {
   bool take_unrecorded() { return std::exchange(saw_unrecorded_, false); }
   // Takes a committed configuration that another member has sent.
   void take_members(const Joined& current) { reported_ = current; }
+  // Call when the server at the address has answered with the id of a successor.
+  void take_successor(const std::string& address);
   // Call in each turn of the loop.
   void turn();
 
@@ -113,6 +117,7 @@ class PeerAdmission final : public io::PeerTransportHandler {
   ConnectionLog& connections_;
   const Handlers handlers_;
   Node* node_ = nullptr;
+  std::optional<SplitGuard> split_;  // with the node
   LogLimit strangers_;
   io::NameCache names_{10s};
   bool saw_unrecorded_ = false;

@@ -10,10 +10,14 @@
 #include "core/codec/joining_codec.h"
 #include "core/storage/snapshot_directory.h"
 #include "io/import/value_check.h"
+#include "io/net/host_port.h"
+#include "io/net/name_cache.h"
 #include "io/storage/disk_snapshot_files.h"
 #include "io/storage/hard_state_copy.h"
+#include "io/storage/split_notes.h"
 #include "io/storage/state_replacement.h"
 #include "io/storage/stopped_member.h"
+#include "server/discovery/split_guard.h"
 #include "server/process/system.h"
 #include "server/start/etcd_directory.h"
 
@@ -38,10 +42,37 @@ bool has_snapshots(const std::string& directory) {
          });
 }
 
-start::Contents read_small_files(const std::string& directory) {
+std::optional<std::string> read_yielded(const std::string& directory) {
+  constexpr std::size_t kMostBytes = 16 << 10;
+  if (!io::has_entry(directory, io::kYieldedFile)) return std::nullopt;
+  return io::read_small_file(std::filesystem::path(directory) / io::kYieldedFile, kMostBytes)
+      .value_or("");
+}
+
+// The operator may spell this server's address differently than the old cluster did.
+std::optional<Result<MemberStanding>> read_old_cluster(const Options& options) {
+  constexpr Duration kLookUpPatience = 1s;
+  auto old = read_request(options.dir, io::kOldMembersFile, decode_old_cluster);
+  if (!old || !*old) return old;
+  raft::Configuration& listed = (*old)->members;
+  if (std::ranges::count(listed.members, options.advertise, &raft::Member::address) > 0) return old;
+  io::NameCache names(60s);
+  const auto own = io::parse_host_port(options.advertise).value_or(io::HostPort());
+  for (const raft::Member& member : listed.members) {
+    const auto other = io::parse_host_port(member.address);
+    if (!other || other->port != own.port) continue;
+    if (names.wait_for(own.host, kLookUpPatience)) names.wait_for(other->host, kLookUpPatience);
+  }
+  use_own_spelling(listed, options.advertise, names);
+  return old;
+}
+
+start::Contents read_small_files(const Options& options) {
+  const std::string& directory = options.dir;
   const auto has = std::bind_front(io::has_entry, directory);
   const auto hard_state = io::HardStateCopy::read(directory);
   return {.successor = io::read_successor(directory),
+          .yielded = read_yielded(directory),
           .has_replacement = io::has_replacement(directory),
           .has_database = has(io::kDatabaseFile),
           .has_hard_state = has(io::kHardStateFile),
@@ -50,7 +81,8 @@ start::Contents read_small_files(const std::string& directory) {
           .was_forced = has(io::kForcedFile),
           .proposal = read_request(directory, io::kFoundingFile, codec::decode_founding_proposal),
           .join_token = read_request(directory, io::kJoiningFile, codec::decode_join_token),
-          .etcd_folder = read_etcd_folder(directory)};
+          .etcd_folder = read_etcd_folder(directory),
+          .old_cluster = read_old_cluster(options)};
 }
 
 // `error` says why the member's files could not be loaded.
@@ -117,7 +149,7 @@ void load_etcd_data(const Options& options, DirectoryReading& reading) {
 }  // namespace
 
 DirectoryReading read_directory(const Options& options, DirectoryUse use) {
-  DirectoryReading reading{read_small_files(options.dir)};
+  DirectoryReading reading{read_small_files(options)};
   if (use == DirectoryUse::kByOthers) return reading;
   while (true) {
     const start::Plan plan = start::plan_start(reading.contents, start_options(options));

@@ -18,6 +18,8 @@ std::optional<io::PeerSchemes> first_peer_schemes(const Options& options,
       schemes.record(member.address, member.urls.peer);
   } else if (const auto* forced = std::get_if<ForceCluster>(&beginning)) {
     schemes.record(*forced->data->log.configuration());
+  } else if (const auto* copy = std::get_if<ResumeCopy>(&beginning)) {
+    schemes.record(copy->old.members);
   } else if (const auto* damaged = std::get_if<RepairMember>(&beginning)) {
     if (const auto& members = damaged->directory->repair().damage().holdings.members)
       schemes.record(*members);

@@ -2,6 +2,7 @@
 
 #include "core/codec/founding_codec.h"
 #include "server/start/first_peer_urls.h"
+#include "server/start/first_start.h"
 #include "server/start/forced_recovery.h"
 #include "server/start/founder.h"
 #include "server/start/join_phase.h"
@@ -50,6 +51,8 @@ std::unique_ptr<Phase> phase_before(Beginning beginning, const PhaseContext& con
 }
 
 std::unique_ptr<Phase> phase_for(Beginning beginning, const PhaseContext& context) {
+  if (auto* copy = std::get_if<ResumeCopy>(&beginning))
+    return std::make_unique<FirstStart>(std::move(*copy), context);
   if (auto* create = std::get_if<start::Create>(&beginning))
     return std::make_unique<Founder>(std::move(*create), context);
   if (auto* join = std::get_if<start::Join>(&beginning))

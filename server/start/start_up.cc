@@ -5,6 +5,7 @@
 
 #include "core/codec/joining_codec.h"
 #include "io/storage/disk_reserve.h"
+#include "io/storage/split_notes.h"
 #include "io/storage/state_replacement.h"
 #include "io/storage/stopped_member.h"
 #include "server/process/log_files.h"
@@ -100,6 +101,8 @@ class Starter {
       case kForgetRequests:
         if (auto removed = directory_.remove_file(io::kFoundingFile); !removed) return removed;
         return directory_.remove_file(io::kJoiningFile);
+      case kForgetOldCluster:
+        return directory_.remove_file(io::kOldMembersFile);
       case kStoreJoinToken:
         return store_join_token(directory_, plan);
       case kStoreAcceptsHosts:
@@ -161,6 +164,8 @@ class Starter {
     if (std::holds_alternative<start::Force>(plan.next))
       return ForceCluster{std::move(reading_.salvaged)};
     if (std::holds_alternative<start::Resume>(plan.next)) return *std::move(member_);
+    if (const auto* copy = std::get_if<start::ResumeCopy>(&plan.next))
+      return ResumeCopy{*copy, *std::move(member_)};
     const Error& cause = std::get<start::DamagedMember>(reading_.contents.member).cause;
     return RepairMember{std::move(reading_.damaged), storage::cause_of(cause)};
   }

@@ -25,6 +25,9 @@ struct ResumeMember {
   // The last commit was incomplete, and there is no other member to ask.
   bool has_dropped_commit = false;
 };
+struct ResumeCopy : start::ResumeCopy {
+  ResumeMember member;
+};
 struct RepairMember {
   std::unique_ptr<io::DamagedDirectory> directory;
   std::string cause;
@@ -35,8 +38,8 @@ struct TakeOver : start::TakeOver {
 struct ForceCluster {
   std::unique_ptr<storage::Salvaged> data;
 };
-using Beginning =
-    std::variant<ResumeMember, start::Create, start::Join, RepairMember, TakeOver, ForceCluster>;
+using Beginning = std::variant<ResumeMember, ResumeCopy, start::Create, start::Join, RepairMember,
+                               TakeOver, ForceCluster>;
 
 struct StartUp {
   io::DataDirectory directory;

@@ -147,6 +147,9 @@ class Disaster : public testing::TestWithParam<std::string> {
       const std::string log = node->output();
       const std::string last = log.substr(log.rfind('\n', log.size() - 2) + 1);
       transcript_ += last;
+      must_choose_ = last.contains("the first start of the new cluster") ||
+                     last.contains("its old cluster still works");
+      if (must_choose_) return true;
       follow(last);
     }
     const std::string health = run({"cluster", "health"}).out;

@@ -107,19 +107,6 @@ TEST_F(MovingData, RestoreWritesNothingIfFileIsDamagedOrDirectoryIsNotEmpty) {
   EXPECT_TRUE(files_in(cluster_.path_of("")) == before);
 }
 
-// The restored server is alone and has no keys, as a server that was bootstrapped by mistake is.
-TEST_F(MovingData, OldMembersDoNotEndRestoredServer) {
-  grow(3);
-  const std::string backup = first_.get("/backup")->body;
-  first_.terminate();
-  first_.wipe();
-  ASSERT_EQ(restore(first_, backup).code, ExitCode::kOk);
-  first_.start();
-  ASSERT_TRUE(fast_forward_until(
-      [&] { return second_.output().contains("both clusters may accept writes"); }));
-  EXPECT_TRUE(becomes_ready(first_) && becomes_ready(second_));
-}
-
 TEST_F(MovingData, OldMemberFindsSuccessorAtItsPeers) {
   grow(2);
   Node& restored = cluster_[2];

@@ -67,7 +67,7 @@ bool is_called_by_another_cluster(const Node& node) {
 
 // The server lost its data and was started without --peers, so it formed a new cluster. Clients
 // wrote to it before the members of its old cluster contacted it.
-TEST_F(UsualFlags, ServerWithDataKeepsRunningWhenAnotherClusterListsIt) {
+TEST_F(UsualFlags, FounderWithDataYieldsToLeaderThatListsIt) {
   Node& lost = lose_a_disk();
   const std::vector<Node*> others = cluster_.others(lost);
   for (Node* other : others) other->pause();
@@ -75,18 +75,22 @@ TEST_F(UsualFlags, ServerWithDataKeepsRunningWhenAnotherClusterListsIt) {
   ASSERT_TRUE(becomes_ready(lost));
   ASSERT_EQ(lost.put("/kv/mine", "kept")->status, 200);
   for (Node* other : others) other->resume();
-  EXPECT_TRUE(is_called_by_another_cluster(lost)) << lost.output();
-  EXPECT_EQ(lost.get("/kv/mine")->body, "kept");
+  ASSERT_EQ(lost.wait(), Ended{.exit_code = 11}) << lost.output();
+  EXPECT_TRUE(lost.output().contains("anchorctl member remove " + lost.id())) << lost.output();
 
-  // The server also keeps running if it is contacted before it has loaded its data.
-  lost.kill();
+  // The server stays stopped without the others, and keeps its data.
+  for (Node* other : others) other->pause();
   lost.start();
-  EXPECT_TRUE(is_called_by_another_cluster(lost)) << lost.output();
+  ASSERT_EQ(lost.wait(), Ended{.exit_code = 11}) << lost.output();
+  std::filesystem::remove(lost.data_directory() + "/yielded");
+  lost.start();
+  ASSERT_TRUE(becomes_ready(lost));
   EXPECT_EQ(lost.get("/kv/mine")->body, "kept");
+  for (Node* other : others) other->resume();
+  ASSERT_EQ(lost.wait(), Ended{.exit_code = 11}) << lost.output();
 
   // The steps that the message recommends work.
   remove(lost);
-  ASSERT_EQ(lost.terminate(), Ended{.exit_code = 0});
   std::filesystem::rename(lost.data_directory(), lost.data_directory() + ".old");
   lost.start({"--peers", others[0]->peer_address()});
   EXPECT_TRUE(becomes_ready(lost)) << lost.output();

@@ -9,11 +9,15 @@ namespace anchor {
 // A cluster that is restored or recovered from the data of another one is its successor. The
 // successor's id records this, so every member knows it (docs/internals/decisions/0026).
 
-// Returns an id for a successor of the cluster `old`. It is neither zero nor `old`.
+// Returns an id for a cluster that is restored from a backup of `old`. It is not zero or `old`.
 raft::ClusterId successor_id(raft::ClusterId old, std::uint64_t random);
+// Does the same for a cluster that is recovered from the directory of a member of `old`.
+raft::ClusterId recovered_id(raft::ClusterId old, std::uint64_t random);
 
 // Returns whether `id` is that of a successor of `old`. For two unrelated clusters it returns true
 // with a probability of 1 in 2^32.
 bool is_successor(raft::ClusterId id, raft::ClusterId old);
+// Returns whether `id` is that of a successor that was recovered, and not restored.
+bool is_recovered(raft::ClusterId id, raft::ClusterId old);
 
 }  // namespace anchor

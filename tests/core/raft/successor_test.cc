@@ -18,9 +18,21 @@ TEST(Successor, RecognisesOnlyItsPredecessor) {
   }
 }
 
+TEST(Successor, IdTellsRecoveryFromRestore) {
+  Random random(1);
+  for (int i = 0; i < 100'000; ++i) {
+    const raft::ClusterId original(random.next());
+    const raft::ClusterId recovered = recovered_id(original, random.next());
+    ASSERT_TRUE(is_successor(recovered, original) && is_recovered(recovered, original));
+    ASSERT_FALSE(is_recovered(successor_id(original, random.next()), original));
+    ASSERT_FALSE(is_recovered(recovered, raft::ClusterId(random.next())));
+  }
+}
+
 // Stored ids depend on this function, so its results must never change.
 TEST(Successor, IdIsTheSameInEveryVersion) {
   EXPECT_EQ(successor_id(raft::ClusterId(77), 5).value(), 17826744911509061637U);
+  EXPECT_EQ(recovered_id(raft::ClusterId(77), 5).value(), 16398614449358897157U);
 }
 
 }  // namespace

@@ -59,6 +59,14 @@ const std::vector<Row> kTable{
     {"db replacement",                       "force",           "replace again"},
     {"db intact outdated",                   "",                "identity: went on in /new"},
     {"db salvaged outdated",                 "force",           "identity: delete dir/outdated"},
+    {"db intact yielded",                    "",                "identity: delete dir/yielded"},
+    {"db salvaged yielded",                  "force",           "identity: delete dir/yielded"},
+    // A restored or recovered directory
+    {"db intact new old-here",               "",                "lock count forget ask-old"},
+    {"db intact new old-elsewhere",          "",                "lock count forget drop resume"},
+    {"db intact new old-unreadable",         "",                "storage: delete the file"},
+    {"db intact old-here",                   "",                "lock count forget resume"},
+    {"db intact old-unreadable",             "",                "lock count forget resume"},
     // --force-new-cluster
     {"db",                                   "force",           "load-salvaged"},
     {"db salvaged",                          "force",           "lock force"},
@@ -130,12 +138,22 @@ Meanings own_files(Contents& c) {
     c.proposal = FoundingProposal{
         .cluster_id = {}, .founders = {{kId, "a:1", "a:2"}}, .feature_level = level};
   };
+  const auto old_at = [&c](const char* address) {
+    c.old_cluster =
+        MemberStanding{.cluster_id = {},
+                       .members = raft::founding_configuration({{.id = kId, .address = address}})};
+  };
   return {{"db", [&] { c.has_database = c.has_hard_state = true; }},
           {"hardstate", [&] { c.has_hard_state = true; }},
           {"snapshots", [&] { c.has_snapshots = true; }},
           {"forced", [&] { c.was_forced = true; }},
           {"replacement", [&] { c.has_replacement = true; }},
           {"outdated", [&] { c.successor = "/new"; }},
+          {"yielded", [&] { c.yielded = ""; }},
+          {"old-here", [=] { old_at("a:1"); }},
+          {"old-elsewhere", [=] { old_at("c:1"); }},
+          {"old-unreadable", [&] { c.old_cluster = failure("bad"); }},
+          {"new", [&] { std::get<IntactMember>(c.member).has_served = false; }},
           {"proposal", [=] { proposal(1); }},
           {"newer-proposal", [=] { proposal(kv::kFeatureLevel + 1); }},
           {"bad-proposal", [&] { c.proposal = failure("bad"); }},
@@ -199,9 +217,9 @@ Plan plan_for(const Row& row) {
 // A refusal's message is shortened to `part` if it contains that.
 std::string text_of(const Plan& plan, const std::string& part) {
   constexpr std::array kSteps{"replace",      "lock",  "note",   "unnote", "complete", "mend",
-                              "begin-repair", "count", "forget", "token",  "hosts"};
-  constexpr std::array kNext{"",       "load-", "again",     "resume", "repair",
-                             "create", "join",  "take-over", "force"};
+                              "begin-repair", "count", "forget", "drop",   "token",    "hosts"};
+  constexpr std::array kNext{"",       "load-",  "again", "resume",    "ask-old",
+                             "repair", "create", "join",  "take-over", "force"};
   constexpr std::array kLoads{"member", "salvaged", "etcd"};
   constexpr std::array kFaults{"options: ", "storage: ", "identity: "};
   std::string text;
