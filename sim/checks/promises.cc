@@ -85,6 +85,10 @@ constexpr auto kPromises = std::to_array<Promise>({
      "--force-new-cluster acts only if it is new, and no leader, quorum or successor answers.", ""},
     {"force-keeps-its-log", "A forced cluster lost writes that its server had",
      "A forced cluster has all entries that its server had stored.", ""},
+    {"old-cluster-yields", "An old cluster went on serving beside its successor",
+     "A member that can reach a recovered cluster at another member's address stops serving, also "
+     "after a restart.",
+     ""},
     {"takeover-keeps-writes takeover-keeps-etcd-out",
      "The switch from etcd lost writes, or let etcd start again",
      "A takeover makes one cluster with all that etcd has acknowledged, and no etcd starts "

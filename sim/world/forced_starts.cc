@@ -6,9 +6,7 @@
 #include "core/raft/types/successor.h"
 
 namespace anchor::sim {
-namespace {
 
-// Returns nullopt if the node does not answer.
 std::optional<Standing> standing_of(const Node& node) {
   if (node.successor && !node.disk) return MemberStanding{*node.successor};
   if (node.forcing) return OtherStanding::kForcing;
@@ -19,8 +17,6 @@ std::optional<Standing> standing_of(const Node& node) {
   return MemberStanding{kClusterId, raft.configuration(),
                         leader ? std::optional(leader->peer.id) : std::nullopt};
 }
-
-}  // namespace
 
 void ForcedStarts::begin(Node& node, storage::Salvaged data, const start::Options& options) {
   state_.note(node, "asks whether its cluster still works, for --force-new-cluster");
@@ -66,7 +62,8 @@ void ForcedStarts::end_round(Node& node) {
   state_.tell(&Witness::wiping, node);
   node.end_forcing();
   node.disk.reset();
-  node.successor = successor_id(kClusterId, state_.choices.draw(Stream::kStarts, node.number));
+  node.successor = recovered_id(kClusterId, state_.choices.draw(Stream::kStarts, node.number));
+  meetings_.begin(node);
 }
 
 }  // namespace anchor::sim

@@ -33,8 +33,10 @@ void Processes::start(Node& node) {
   if (node.has_process() || !node.disk) return;
   node.started_with_force = node.options.forces && !node.is_copy;
   // A server that joins has noted the flag while its directory was empty.
-  if (node.disk->image().stable.boot == raft::Boot())
+  if (node.disk->image().stable.boot == raft::Boot()) {
     node.disk->set_forced(node.started_with_force);
+    node.has_yielded = false;
+  }
   const Decay doubt{Decay::Part::kTornCommit};
   if (node.disk->is_unconfirmed() && node.disk->can_rot(doubt))
     node.disk->rot(doubt, node.disk->image());
@@ -49,6 +51,7 @@ void Processes::boot(Node& node, const std::optional<repair::Mends>& mends) {
   for (const Node& other : state_.nodes) options.peers.push_back(other.address);
   start::Contents contents{
       .has_database = true, .has_hard_state = true, .was_forced = node.disk->was_forced()};
+  if (node.has_yielded) contents.yielded.emplace();
   Result<storage::RecoveredMember> loaded = failure("not loaded");
   Result<storage::Salvaged> salvaged = failure("not loaded");
   start::Plan plan = start::plan_start(contents, options);
@@ -78,7 +81,7 @@ void Processes::boot(Node& node, const std::optional<repair::Mends>& mends) {
   if (node.repair) return repairs_.finish(node);
   if (const auto* refusal = std::get_if<start::Refuse>(&plan.next)) {
     check(!loaded, "recovers-what-was-stored", refusal->why.message);
-    state_.count(FaultCounts::kForcesRefused);
+    if (!node.has_yielded) state_.count(FaultCounts::kForcesRefused);
     return state_.note(node, "refuses to start: " + refusal->why.message);
   }
   const codec::StableState stored = node.disk->image().stable;
@@ -92,6 +95,9 @@ void Processes::run_replica(Node& node, storage::RecoveredMember recovered,
   const Setup& setup = state_.setup;
   const DiskImage& image = node.disk->image();
   state_.note(node, "starts, boot " + std::to_string(recovered.raft.boot.value()));
+  check(!node.has_yielded, "old-cluster-yields", node.id.name() + " starts after it has yielded");
+  node.split = {};
+  node.meets_since.clear();
   damage(node, recovered.store);
   recovered.raft.start_number = ++starts_;
   Replica::Options options =

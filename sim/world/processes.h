@@ -8,6 +8,7 @@
 #include "sim/world/forced_starts.h"
 #include "sim/world/repairs.h"
 #include "sim/world/request_desk.h"
+#include "sim/world/split_meetings.h"
 #include "sim/world/transport.h"
 #include "sim/world/world_state.h"
 
@@ -57,7 +58,8 @@ class Processes {
   DiskWork disks_;
   AddressUpkeep addresses_;
   Repairs repairs_;
-  ForcedStarts forced_starts_{state_};
+  SplitMeetings meetings_{state_, [this](Node& node) { stop(node); }};
+  ForcedStarts forced_starts_{state_, meetings_};
   // The digests of the damaged states that were saved as snapshots.
   std::set<std::uint64_t> damaged_snapshots_;
   std::uint64_t starts_ = 0;

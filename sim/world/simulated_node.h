@@ -10,6 +10,7 @@
 
 #include "core/discovery/peer_book.h"
 #include "core/discovery/peer_search.h"
+#include "core/discovery/split_watch.h"
 #include "core/repair/repair.h"
 #include "core/replica/reads/watches.h"
 #include "core/replica/replica.h"
@@ -88,8 +89,13 @@ struct Node {
   // Whether the last process had --force-new-cluster.
   bool started_with_force = false;
   std::optional<Forcing> forcing{};
-  // The cluster that the flag has made of this node's disk. It runs until the node joins again.
+  // The cluster that the flag has made of this node's disk. It runs until the node joins again,
+  // or an operator stops it.
   std::optional<raft::ClusterId> successor{};
+  // The process's search for a successor, and since when it could have found each, by node.
+  SplitWatch split{};
+  std::map<std::size_t, Instant> meets_since{};
+  bool has_yielded = false;  // the mark in the directory
   // While the process repairs its disk, and has no replica yet.
   std::optional<repair::Repair> repair{};
   // Nullopt while the process is down.

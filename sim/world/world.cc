@@ -236,6 +236,8 @@ void World::carry_out(const Calm& calm) {
     if (node.stopping) processes_.stop(node);
     if (node.forcing) node.end_forcing();
     node.options.forces = false;
+    node.successor.reset();
+    node.has_yielded = false;
     node.doom.reset();
     node.restart_is_planned = false;
     speed_up_disk(node);
