@@ -13,6 +13,7 @@
 #include "server/access/tls_warnings.h"
 #include "server/discovery/lone_server.h"
 #include "server/node/replica_sizes.h"
+#include "server/options/own_hosts.h"
 #include "server/options/usable_cores.h"
 #include "server/process/descriptors.h"
 #include "server/process/exit_codes.h"
@@ -24,6 +25,13 @@
 
 namespace anchor::server {
 namespace {
+
+io::HostRule host_rule_of(const Options& options) {
+  using enum io::HostRule::Scope;
+  if (options.host_whitelist.empty()) return {kLoopbackWithoutUsers, own_hosts(options)};
+  if (options.as_etcd) return {kAllRequests, options.host_whitelist};
+  return {kAllConnections, own_hosts(options)};
+}
 
 std::string open_peer_port_warning(const TlsOptions& tls) {
   return std::string("access control is on, but without ") +
@@ -77,7 +85,7 @@ ClientPort::Options Server::client_port_options() {
                .full =
                    [this] { connection_log_.full(describe_full(descriptor_limit_, io_threads_)); },
                .tls_refused = std::bind_front(&ConnectionLog::cut_off, &connection_log_),
-               .plain_hosts = options_.host_whitelist,
+               .hosts = host_rule_of(options_),
                .closed_gateway = std::string(options_.no_etcd_gateway ? etcd::kGatewayPrefix : "")},
       .web_origins = {options_.cors_origins, own ? own->host : ""},
       .slow_request = options_.slow_request};

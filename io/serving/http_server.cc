@@ -91,7 +91,7 @@ HttpServer::HttpServer(uv_loop_t* loop, const HttpServerOptions& options, HttpHa
   uv_timer_start(
       &sweep_timer_, [](uv_timer_t* timer) { static_cast<HttpServer*>(timer->data)->sweep(); },
       kSweepIntervalMs, kSweepIntervalMs);
-  shared_.rules = {.plain_hosts = options_.plain_hosts,
+  shared_.rules = {.hosts = options_.hosts,
                    .closed_gateway = options_.closed_gateway,
                    .respond = std::bind_front(&HttpServer::respond, this)};
   shared_.common_lines = date_line();

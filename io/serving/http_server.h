@@ -65,6 +65,7 @@ class HttpServer final : public HttpResponder {
   // Sets how new connections use TLS. Those whose certificates it revokes end within a second.
   void set_tls(TlsPolicy policy) { shared_.tls = std::move(policy); }
   void set_metrics_guard(MetricsGuard guard) { shared_.rules.metrics = guard; }
+  void set_needs_users(bool needs) { shared_.rules.needs_users = needs; }
 
   // While this is false, gRPC connections are drained, and new ones are closed before the first
   // frame. Clients then use their other servers; after a refused call they would keep this one.

@@ -6,12 +6,12 @@
 #include <cstdint>
 #include <functional>
 #include <string>
-#include <vector>
 
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "io/grpc/grpc_counts.h"
 #include "io/http/http_message.h"
+#include "io/serving/port_guard.h"
 
 namespace anchor::io {
 
@@ -53,7 +53,7 @@ struct HttpServerOptions {
   // Called when a connection is refused because of TLS, or its lack. May be empty.
   std::function<void(const std::string& address, const std::string& reason)> tls_refused{};
   // As in PortRules.
-  std::vector<std::string> plain_hosts{};
+  HostRule hosts{};
   std::string closed_gateway{};
   // If set, `connection_count` and `held_bytes` limit this group, which must outlive the server.
   HttpServerGroup* group = nullptr;

@@ -14,11 +14,28 @@ namespace anchor::io {
 // What a client needs a certificate for on a port of HttpPort::kMetrics that uses TLS.
 enum class MetricsGuard : std::uint8_t { kNothing, kMetrics, kEverything };
 
+// The hosts that a plain request may name. A stranger can serve a web page under a name of their
+// own, and then point that name to this server (DNS rebinding). Ports of HttpPort::kMetrics are
+// exempt.
+struct HostRule {
+  enum class Scope : std::uint8_t {
+    kOff,
+    // In these two, probes and metrics are exempt, and so are hosts that no stranger can own.
+    kLoopbackWithoutUsers,
+    kAllConnections,
+    // Every request must name a listed host, as in etcd.
+    kAllRequests,
+  };
+  Scope scope = Scope::kOff;
+  // In lower case, and without brackets or a final dot.
+  std::vector<std::string> listed{};
+};
+
 // The rules for HTTP/1 that depend only on the port, the connection and the path.
 struct PortRules {
-  // If not empty, a plain request must name one of these hosts, in lower case and without brackets.
-  // That stops DNS rebinding. Ports of HttpPort::kMetrics are exempt.
-  std::vector<std::string> plain_hosts{};
+  HostRule hosts{};
+  // Access control is on. A stranger's page has no credentials.
+  bool needs_users = false;
   // If not empty, the prefix of the paths of etcd's JSON API, which is switched off.
   std::string closed_gateway{};
   MetricsGuard metrics = MetricsGuard::kNothing;
@@ -54,6 +71,7 @@ class PortGuard final : public HttpHandler {
 
  private:
   std::optional<HttpRefusal> objection_to(const HttpRequest& request) const;
+  bool accepts_host(const HttpRequest& request) const;
 
   const PortRules& rules_;
   const HttpPeer& peer_;

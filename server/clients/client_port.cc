@@ -102,6 +102,11 @@ void ClientPort::set_serves_grpc(bool serves) {
   for (const auto& lane : lanes_) lane->call_http(&io::HttpServer::set_serves_grpc, serves);
 }
 
+void ClientPort::set_needs_users(bool needs) {
+  if (std::exchange(needs_users_, needs) == needs) return;
+  for (const auto& lane : lanes_) lane->call_http(&io::HttpServer::set_needs_users, needs);
+}
+
 const io::HttpPeer* ClientPort::peer_of(std::uint64_t connection) const {
   const auto found = context_.peers.find(connection);
   return found == context_.peers.end() ? nullptr : &found->second;

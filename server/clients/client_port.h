@@ -46,8 +46,9 @@ class ClientPort final : public Responder {
   // Sets how new connections use TLS.
   void set_tls(const io::TlsPolicy& policy);
   void set_metrics_guard(io::MetricsGuard guard);
-  // As in io::HttpServer.
+  // These two are as in io::HttpServer.
   void set_serves_grpc(bool serves);
+  void set_needs_users(bool needs);
   // Returns up to `limit` hosts that have plain connections.
   std::set<std::string> plain_hosts(std::size_t limit) const;
   // Calls `read` with the statistics of all requests. The I/O threads may have to wait meanwhile.
@@ -116,6 +117,7 @@ class ClientPort final : public Responder {
   kv::Compression::Rules compression_rules_;
   bool allows_plain_ = true;
   bool serves_grpc_ = true;
+  bool needs_users_ = false;
 };
 
 }  // namespace anchor::server

@@ -13,6 +13,14 @@
 #include "server/process/system.h"
 
 namespace anchor::server {
+namespace {
+
+// While the rights are unknown, no request that might need a user is served.
+bool needs_users(const Node& node) {
+  return !node.rights_known() || node.access().enabled();
+}
+
+}  // namespace
 
 HttpService::HttpService(uv_loop_t* loop, const ClientPort::Options& port_options,
                          const Options& options, std::string id, Log& log, Handlers handlers)
@@ -73,10 +81,16 @@ void HttpService::set_node(Node& node, io::PeerTransport& transport,
                            const io::DataDirectory& directory) {
   node_ = &node;
   authenticator_.set_node(node);
+  http_.set_needs_users(needs_users(node));
   backups_.emplace(loop_, directory, node.raft().state().cluster_id.value(), log_);
   member_.emplace(*this, node, transport);
   etcd_->set_node(node, member_->pump);
   node.take(SmallestMemory{held_data(node).room()});
+}
+
+void HttpService::withhold_rights() {
+  authenticator_.withhold_rights();
+  http_.set_needs_users(true);
 }
 
 void HttpService::tick() {
@@ -167,6 +181,7 @@ void HttpService::turn(Instant now) {
   authenticator_.turn(now);
   if (node_ != nullptr) {
     rule_warnings_.follow(*node_);
+    http_.set_needs_users(needs_users(*node_));
     puts_.follow(node_->store().history());
     http_.set_compression(node_->store().compression());
     events_.check_rights(node_->access());

@@ -52,7 +52,7 @@ class HttpService final : public ClientHandler {
   // requests.
   void set_node(Node& node, io::PeerTransport& transport, const io::DataDirectory& directory);
   // Call if access control is on, and there is no node yet that knows the users.
-  void withhold_rights() { authenticator_.withhold_rights(); }
+  void withhold_rights();
   // Call once in each ClusterMonitor::kTickInterval.
   void tick();
   // Returns the state of the cluster; nullopt unless this server is a member of one.

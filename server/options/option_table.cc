@@ -513,8 +513,8 @@ constexpr auto kOptions = std::to_array<Option>({
      "origins of web pages that may use this server from a browser, such as https://example.com",
      [](Options& o, std::string_view text) { return set_web_origins(o.cors_origins, text); }},
     {"host-whitelist", "HOST,...",
-     "refuse plain HTTP requests that name another host, to stop DNS rebinding; gRPC and "
-     "--listen-metrics-urls are exempt",
+     "further names under which clients reach this server without TLS; other names are then "
+     "refused on all connections, not only on loopback, to stop DNS rebinding",
      [](Options& o, std::string_view text) { return set_hosts(o.host_whitelist, text); }},
     {"no-console", kSwitch, "do not serve the web console at /console",
      [](Options& o, std::string_view text) { return set_switch(o.no_console, text); }, "no"},

@@ -41,7 +41,7 @@ struct Options {
   Duration http_idle_timeout = 120s;
   // Origins of web pages that may use this server from a browser (web_origins.h).
   std::vector<std::string> cors_origins;
-  // If not empty, the hosts that plain HTTP requests may name.
+  // Further hosts that plain HTTP requests may name. If there are any, all connections are checked.
   std::vector<std::string> host_whitelist;
   bool no_console = false;
   Duration slow_request = 500ms;  // zero: no request is logged as slow

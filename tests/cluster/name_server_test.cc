@@ -60,19 +60,27 @@ class NameServer : public testing::Test {
 };
 
 TEST_F(NameServer, ClientLeavesAddressOfServerThatIsNoMember) {
-  ASSERT_TRUE(cluster_.start());
+  ASSERT_TRUE(cluster_.start({"--host-whitelist", "two.test"}));
   const std::string port = std::to_string(cluster_[0].http_port().number());
   const std::string peer_port = std::to_string(cluster_[0].peer_port().number());
-  const Process outsider({"--id", "outsider", "--dir", cluster_.path_of("outsider"), "--listen",
-                          "127.0.0.2", "--http-port", port, "--port", peer_port, "--peers",
-                          "127.0.0.2:" + peer_port, "--bootstrap-expect", "3"},
-                         cluster_.path_of("outsider.log"));
+  const Process outsider(
+      {"--id", "outsider", "--dir", cluster_.path_of("outsider"), "--listen", "127.0.0.2",
+       "--http-port", port, "--port", peer_port, "--peers", "127.0.0.2:" + peer_port,
+       "--bootstrap-expect", "3", "--host-whitelist", "two.test"},
+      cluster_.path_of("outsider.log"));
   ASSERT_TRUE(eventually([&] {
     return anchorctl_at("127.0.0.2:" + port, {"count", "--timeout", "1s"}).starts_with("5 ");
   }));
   const std::string result =
       anchorctl_at("two.test:" + port, {"put", "a", "1", "--timeout", "30s"});
   EXPECT_TRUE(result.starts_with("0 ")) << result;
+}
+
+TEST_F(NameServer, ClientIsToldThatServerDoesNotKnowTheName) {
+  ASSERT_TRUE(cluster_.start());
+  const std::string result =
+      anchorctl_at(named(cluster_[0], cluster_[0].http_port()), {"get", "a"});
+  EXPECT_TRUE(result.contains("add the name to --host-whitelist")) << result;
 }
 
 TEST_F(NameServer, RestartedServerRejoinsAlthoughLookupsAreSlow) {
