@@ -1,7 +1,9 @@
 #include "server/process/log_files.h"
 
+#include <fcntl.h>
 #include <spdlog/sinks/basic_file_sink.h>
 #include <spdlog/sinks/rotating_file_sink.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -46,6 +48,26 @@ std::string_view append_to_sink(spdlog::sinks::sink& sink, std::string_view line
   }
 }
 
+// A file that only its owner and its group may use keeps its mode, which an operator has chosen.
+// Returns whether the file exists.
+bool withdraw_from_others(const std::string& path) {
+  struct stat file{};
+  if (::stat(path.c_str(), &file) != 0) return false;
+  if (S_ISREG(file.st_mode) && (file.st_mode & S_IRWXO) != 0)
+    ::chmod(path.c_str(), file.st_mode & S_IRWXU);
+  return true;
+}
+
+// The log names keys and users, and spdlog would create a file that everyone may read. If this
+// function fails, spdlog reports the cause.
+void create_private_log(const std::string& path) {
+  if (withdraw_from_others(path)) return;
+  std::error_code unknown;
+  create_directories(std::filesystem::path(path).parent_path(), unknown);
+  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
+  if (file >= 0) ::close(file);
+}
+
 Result<std::shared_ptr<spdlog::sinks::sink>> open_sink(const std::string& path,
                                                        std::uint64_t most_bytes,
                                                        std::uint64_t old_files) {
@@ -53,12 +75,16 @@ Result<std::shared_ptr<spdlog::sinks::sink>> open_sink(const std::string& path,
   std::error_code unknown;
   const bool rotates = most_bytes > 0 && !std::filesystem::is_other(path, unknown) &&
                        !std::filesystem::is_symlink(path, unknown);
+  using Rotating = spdlog::sinks::rotating_file_sink_st;
+  for (std::size_t old = 1; withdraw_from_others(Rotating::calc_filename(path, old));) ++old;
+  spdlog::file_event_handlers handlers;
+  handlers.before_open = create_private_log;
   std::shared_ptr<spdlog::sinks::sink> sink;
   try {
     if (rotates) {
-      sink = std::make_shared<spdlog::sinks::rotating_file_sink_st>(path, most_bytes, old_files);
+      sink = std::make_shared<Rotating>(path, most_bytes, old_files, false, handlers);
     } else {
-      sink = std::make_shared<spdlog::sinks::basic_file_sink_st>(path);
+      sink = std::make_shared<spdlog::sinks::basic_file_sink_st>(path, false, handlers);
     }
   } catch (const spdlog::spdlog_ex& error) {
     return unwritable_log(path, error.what());

@@ -5,6 +5,7 @@
 
 #include <csignal>
 #include <filesystem>
+#include <fstream>
 #include <nlohmann/json.hpp>
 #include <sstream>
 #include <string>
@@ -47,6 +48,40 @@ TEST(ServerLog, ContinuesInNewFileAfterSighup) {
   std::filesystem::rename(path, path + ".1");
   cluster[0].process().signal(SIGHUP);
   EXPECT_TRUE(eventually([&] { return file_text(path).contains("received SIGHUP"); }));
+}
+
+TEST(ServerLog, FilesArePrivateUnlessOperatorHasChosenGroup) {
+  using std::filesystem::perms;
+  Cluster cluster(1);
+  const auto mode_of = [&](const char* name) {
+    return std::filesystem::status(cluster.path_of(name)).permissions();
+  };
+  const auto create = [&](const char* name, unsigned mode) {
+    std::ofstream(cluster.path_of(name)) << "\n";
+    std::filesystem::permissions(cluster.path_of(name), perms{mode});
+  };
+  create("old", 0644);
+  create("old.1", 0644);
+  create("shared", 0640);
+  ASSERT_TRUE(
+      cluster.start({"--log-files", cluster.path_of("old") + "," + cluster.path_of("shared") + "," +
+                                        cluster.path_of("folder/new")}));
+  for (const char* name : {"old", "old.1", "folder/new"})
+    EXPECT_EQ(mode_of(name), perms{0600}) << name;
+  EXPECT_EQ(mode_of("shared"), perms{0640});
+}
+
+TEST(ServerLog, RotatedFilesArePrivate) {
+  Cluster cluster(1);
+  const std::string path = cluster.path_of("log");
+  ASSERT_TRUE(cluster.start({"--log-files", path, "--log-file-bytes", "4KiB"}));
+  ASSERT_TRUE(eventually([&] {
+    cluster[0].process().signal(SIGHUP);
+    return std::filesystem::exists(path + ".2");
+  }));
+  ASSERT_TRUE(cluster[0].terminate());
+  for (const std::string& each : {path, path + ".1", path + ".2"})
+    EXPECT_EQ(std::filesystem::status(each).permissions(), std::filesystem::perms{0600}) << each;
 }
 
 TEST(ServerLog, IsNotFloodedWithoutQuorum) {
