@@ -11,6 +11,7 @@
 #include "cli/command/output.h"
 #include "cli/verbs/command_line.h"
 #include "io/storage/file.h"
+#include "io/system/core_dumps.h"
 #include "io/system/crash_message.h"
 
 namespace {
@@ -64,6 +65,8 @@ int main(int argument_count, char** arguments) {
   std::signal(SIGCHLD, SIG_DFL);
   std::ios::sync_with_stdio(false);
   const anchor::cli::Environment variables = environment();
+  const auto dumps = variables.find("ANCHOR_CORE_DUMPS");
+  if (dumps == variables.end() || dumps->second != "yes") anchor::io::forbid_own_core_dump();
   anchor::cli::Console console{.in = std::cin,
                                .out = std::cout,
                                .error = std::cerr,

@@ -14,6 +14,7 @@
 
 #include "core/base/text.h"
 #include "io/storage/file.h"
+#include "io/system/core_dumps.h"
 #include "io/system/crash_message.h"
 #include "io/system/last_word.h"
 #include "server/node/replica_sizes.h"
@@ -124,6 +125,7 @@ std::optional<int> run_once(Options options, const RunHooks& hooks) {
 }
 
 int run_server(const Options& options, const RunHooks& hooks) {
+  if (!options.core_dumps) io::forbid_core_dumps();
   std::optional<int> code = run_once(options, hooks);
   while (!code) code = run_once(options, {});
   return *code;
@@ -134,6 +136,7 @@ int run_server(const Options& options, const RunHooks& hooks) {
 int run_program(int argc, char** argv) {
   io::occupy_standard_streams();
   const auto check = [](Options options) {
+    if (!options.core_dumps) io::forbid_core_dumps();
     resolve_listed_urls(options, 0s);
     return check_start(options);
   };

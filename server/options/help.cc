@@ -66,7 +66,8 @@ constexpr auto kOptionGroups = std::to_array<OptionGroup>({
      "feature-level history-revisions history-bytes quota-bytes compression etcd-rules session-ttl "
      "session-count"},
     {"Logging",
-     "log-level log-format log-files log-file-bytes old-log-files slow-request record-bytes"},
+     "log-level log-format log-files log-file-bytes old-log-files slow-request record-bytes "
+     "core-dumps"},
     {"Compatibility",
      "etcd-port listen-peer-urls listen-client-urls listen-metrics-urls "
      "initial-advertise-peer-urls advertise-client-urls peer-urls max-request-bytes max-txn-ops "

@@ -756,6 +756,9 @@ constexpr auto kOptions = std::to_array<Option>({
     {"log-file-bytes", "SIZE", "rotate each of those files at this size", set_log_file_bytes},
     {"old-log-files", "N", "number of rotated files to keep, up to 1000", set_old_log_files,
      "1000"},
+    {"core-dumps", kSwitch,
+     "let a crash leave a core dump, if the system keeps them; it has all values and private keys",
+     [](Options& o, std::string_view text) { return set_switch(o.core_dumps, text); }, "no"},
 });
 
 }  // namespace

@@ -326,6 +326,9 @@ std::expected<Options, Exit> parse_as_etcd(std::span<const std::string> argument
   options.lowered_limits = std::move(translated->lowered_limits);
   options.void_guards = std::move(translated->void_guards);
   options.as_etcd = true;
+  // This is how a Go program such as etcd is asked for core dumps.
+  const auto traceback = environment.find("GOTRACEBACK");
+  options.core_dumps = traceback != environment.end() && traceback->second == "crash";
   options.force_new_cluster = translated->force_new_cluster;
   options.skip_size_check = translated->skip_size_check;
   options.first_start_error = std::move(translated->first_start_error);

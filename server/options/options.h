@@ -113,6 +113,7 @@ struct Options {
   std::vector<std::string> log_files;
   std::uint64_t log_file_bytes = 0;
   std::uint64_t old_log_files = 1000;
+  bool core_dumps = false;
 
   // Shows the cluster in the terminal while the server runs (tui.h).
   bool tui = false;
