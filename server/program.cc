@@ -134,6 +134,7 @@ int run_server(const Options& options, const RunHooks& hooks) {
 }  // namespace
 
 int run_program(int argc, char** argv) {
+  end_on_stop_signals(EarlyEnd::kInterrupted);
   io::occupy_standard_streams();
   const auto check = [](Options options) {
     if (!options.core_dumps) io::forbid_core_dumps();
@@ -142,6 +143,9 @@ int run_program(int argc, char** argv) {
   };
   const auto options = parse_options({argv, argv + argc}, process_environment(), check);
   if (!options) return report_exit(options.error());
+  // Until the server listens it has nothing to hand over, and each step of a start survives a
+  // crash.
+  end_on_stop_signals(EarlyEnd::kStopped);
   if (!options->tui) return run_server(*options, {});
   return run_with_tui(*options, [&](const RunHooks& hooks) { return run_server(*options, hooks); });
 }

@@ -26,6 +26,9 @@
 namespace anchor::server {
 namespace {
 
+// The time for which a stop waits for a phase's work on the disk, which may take minutes.
+constexpr Duration kPhaseEndsWithin = 500ms;
+
 io::HostRule host_rule_of(const Options& options) {
   using enum io::HostRule::Scope;
   if (options.host_whitelist.empty()) return {kLoopbackWithoutUsers, own_hosts(options)};
@@ -129,6 +132,7 @@ bool Server::run(const std::function<void()>& listening) {
   turns_.start();
   const bool listens = listen();
   if (listens) {
+    handle_signals();
     if (listening) listening();
     // A first record waits for membership, so that a waiting takeover leaves etcd's directory
     // alone.
@@ -189,7 +193,7 @@ bool Server::listen() {
   return true;
 }
 
-void Server::begin() {
+void Server::handle_signals() {
   signals_.emplace(
       loop_.get(), options_.ends_with_terminal, log_,
       Signals::Handlers{.reload = [this] { service_manager_.report_reload([this] { reload(); }); },
@@ -197,6 +201,9 @@ void Server::begin() {
                             [this] {
                               if (!shutdown_.begun()) shutdown_.begin();
                             }});
+}
+
+void Server::begin() {
   tls_.start();
   phase_->start();
   advance_phase();
@@ -443,6 +450,7 @@ void Server::close() {
   tick_timer_.stop();
   sampler_.stop();
   const auto close_ports = [this] {
+    phase_limit_.stop();
     clients_.close([this] {
       transport_.close([this] {
         turns_.stop();
@@ -450,9 +458,18 @@ void Server::close() {
       });
     });
   };
-  if (phase_) return phase_->close(close_ports);
+  if (phase_) {
+    phase_limit_.start(kPhaseEndsWithin);
+    return phase_->close(close_ports);
+  }
   addresses_->stop();
   node_->close(close_ports);
+}
+
+// Every phase survives a crash, and nothing has been acknowledged that depends on its work.
+void Server::abandon_phase() {
+  log_.info("stopped; the next start repeats the unfinished work on the data directory");
+  log_.exit(0);
 }
 
 }  // namespace anchor::server

@@ -53,6 +53,7 @@ class Server {
 
   bool listen();
   Result<void> open_ports();
+  void handle_signals();
   void begin();
   void begin_record();
   bool turn();
@@ -72,6 +73,7 @@ class Server {
   // --- Shutdown ---
   bool hand_over(Shutdown::Done done);
   void close();
+  void abandon_phase();
 
   const Options& options_;
   const std::string id_;
@@ -104,6 +106,7 @@ class Server {
   Turns turns_;
   io::Timer tick_timer_;
   Shutdown shutdown_;
+  io::Timer phase_limit_{loop_.get(), [this] { abandon_phase(); }};
   std::optional<Signals> signals_;  // from listening until closing
 };
 

@@ -33,6 +33,16 @@ bool ends_with_terminal() {
   return hangup.sa_handler != SIG_IGN && io::has_controlling_terminal() == true;
 }
 
+void end_on_stop_signals(EarlyEnd end) {
+  for (const int signal : {SIGTERM, SIGINT}) {
+    if (end == EarlyEnd::kStopped) {
+      std::signal(signal, [](int) { ::_exit(0); });
+    } else {
+      std::signal(signal, [](int number) { ::_exit(128 + number); });
+    }
+  }
+}
+
 void hold_back_hangups() {
   mask_hangups(SIG_BLOCK);
 }

@@ -2,6 +2,7 @@
 
 #include <uv.h>
 
+#include <cstdint>
 #include <functional>
 
 #include "io/loop/loop_handles.h"
@@ -11,6 +12,12 @@ namespace anchor::server {
 
 // Returns whether this process was started in a terminal and without nohup, and so ends with it.
 bool ends_with_terminal();
+
+// Lets SIGTERM and SIGINT end the process immediately, until there is a Signals. The first process
+// of a container gets no signal that it does not handle. With kStopped the exit code is 0, and
+// otherwise 128 plus the signal's number.
+enum class EarlyEnd : std::uint8_t { kInterrupted, kStopped };
+void end_on_stop_signals(EarlyEnd end);
 
 // Blocks SIGHUP until there is a Signals. By default, the signal would end a service that is asked
 // to reload.

@@ -90,8 +90,14 @@ class Watcher {
     if (server_ == 0) return be_server(pipe[1], run_server);
     ::close(pipe[1]);
     char stage = 0;
+    // During the start, these two end this process, and so the server.
+    sigset_t stops{};
+    ::sigemptyset(&stops);
+    for (const int signal : {SIGTERM, SIGINT}) ::sigaddset(&stops, signal);
+    ::sigprocmask(SIG_UNBLOCK, &stops, nullptr);
     while (stage != kListening && ::read(pipe[0], &stage, 1) == 1) {
     }
+    ::sigprocmask(SIG_BLOCK, &stops, nullptr);
     ::close(pipe[0]);
     if (stage == kListening) {
       std::cerr << "anchor: the log is in " << log_path_ << '\n';
@@ -146,6 +152,7 @@ class Watcher {
 
   void die_with_parent() const {
     ::prctl(PR_SET_PDEATHSIG, SIGTERM);
+    if (::getppid() != watcher_) ::_exit(0);
     ::signal(SIGTSTP, SIG_DFL);
     ::sigprocmask(SIG_SETMASK, &signals_before_, nullptr);
   }
@@ -215,6 +222,7 @@ class Watcher {
   const Options& options_;
   const std::string log_path_;
   const Terminal terminal_;
+  const pid_t watcher_ = ::getpid();
   sigset_t signals_{};
   sigset_t signals_before_{};
   // Zero if the process does not run.
