@@ -36,12 +36,6 @@ io::HostRule host_rule_of(const Options& options) {
   return {kAllConnections, own_hosts(options)};
 }
 
-std::string open_peer_port_warning(const TlsOptions& tls) {
-  return std::string("access control is on, but without ") +
-         (tls.for_peers() ? "verified certificates" : "TLS") +
-         " anyone who reaches the peer port can read and change everything";
-}
-
 }  // namespace
 
 Server::Server(const Options& options, StartUp start_up, MemoryWatch& memory, Log& log)
@@ -114,7 +108,8 @@ HttpService::Handlers Server::client_handlers() {
           .tls = [this] { return tls_.status(); },
           .warnings = [this] { return warnings(); },
           .repairs = [this] { return repairs(); },
-          .takeover = [this] { return phase_ ? phase_->status().takeover : std::nullopt; }};
+          .takeover = [this] { return phase_ ? phase_->status().takeover : std::nullopt; },
+          .consents = [this](const Caller& by) { consent_.give(by); }};
 }
 
 Sampler::Handlers Server::sampler_handlers() {
@@ -205,6 +200,7 @@ void Server::handle_signals() {
 
 void Server::begin() {
   tls_.start();
+  consent_.start();
   phase_->start();
   advance_phase();
 }
@@ -218,6 +214,7 @@ bool Server::turn() {
     node_->turn();
     admission_.turn();
     addresses_->turn();
+    consent_.turn();
   }
   tls_.follow_rules(node_.get(), phase_ && phase_->status().is_new);
   // Messages leave first, so that the other servers work while this one answers its clients.
@@ -232,6 +229,7 @@ bool Server::turn() {
 void Server::tick() {
   clients_.tick();
   tls_.tick();
+  consent_.tick();
   if (options_.as_etcd && !shutdown_.begun()) follow_etcd_lifecycle();
   if (history_.mending() && node_ && !node_->mends() && directory_.is_at_its_path())
     history_.set_mending(false);
@@ -275,6 +273,7 @@ std::vector<HealthCheck> Server::health() const {
   if (node_) {
     checks = health_of(*node_);
     admission_.amend(*std::ranges::find(checks, "member", &HealthCheck::name));
+    consent_.amend(*std::ranges::find(checks, "leader", &HealthCheck::name));
   } else {
     checks.push_back({.name = "member", .failure = phase_->status().why_not_ready});
   }
@@ -289,6 +288,7 @@ std::vector<monitor::Warning> Server::warnings() const {
   std::ranges::move(tls_warnings(options_), std::back_inserter(all));
   std::ranges::move(tls_warnings(transport_), std::back_inserter(all));
   if (auto damage = history_.warning(unix_seconds())) all.push_back(*std::move(damage));
+  if (auto port = consent_.warning()) all.push_back(*std::move(port));
   if (!addresses_) return all;
   if (const auto why = node_->no_leader(); why && !why->damaged.empty()) {
     all.push_back({"gets no vote from " + raft::names_of(why->damaged) + ", whose data is damaged",
@@ -307,10 +307,6 @@ std::vector<monitor::Warning> Server::warnings() const {
   if (node_->snapshots().fails()) {
     all.push_back({"cannot save a snapshot, so its log grows",
                    "check its disk; 'anchorctl events' has the error"});
-  }
-  if (node_->access().enabled() && !options_.tls.authenticates_peers()) {
-    all.push_back(
-        {open_peer_port_warning(options_.tls), "set up TLS: see docs/operate/tls.md", true});
   }
   return all;
 }
@@ -365,15 +361,11 @@ Node::Handlers Server::node_handlers() {
 
 void Server::become_member(ResumeMember member) {
   io::OpenedLogStore& opened = member.opened;
-  const bool accepts_hosts = start::summary_of(opened.recovered).accepts_hosts;
-  if (const auto fits = tls_.set_accepts_hosts(accepts_hosts); !fits)
+  const start::IntactMember summary = start::summary_of(opened.recovered);
+  if (const auto fits = tls_.set_accepts_hosts(summary.accepts_hosts); !fits)
     exit_with(log_, kExitUsage, "TLS: " + fits.error().message);
   prepare_member(member, member_steps_, phase_context());
   unconfirmed_.emplace(directory_, log_);
-  if (opened.recovered.features.access_index != raft::Index() &&
-      !options_.tls.authenticates_peers()) {
-    log_.warn(open_peer_port_warning(options_.tls));
-  }
   const Node::Options options{
       .replica = fitting_replica_options(options_, opened.recovered.features.level,
                                          memory_.budget(), log_),
@@ -388,6 +380,7 @@ void Server::become_member(ResumeMember member) {
                                  memory_, log_, node_handlers());
   if (record_) record_->set_cluster_id(hex16(node_->raft().state().cluster_id.value()));
   if (shutdown_.begun()) node_->take(Stopping());
+  consent_.set_node(*node_, summary.is_unused_copy);
   sampler_.set_node(*node_);
   admission_.set_node(*node_, transport_, directory_);
   clients_.set_node(*node_, transport_, directory_);

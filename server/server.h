@@ -10,6 +10,7 @@
 #include "io/peer/kj_event_port.h"
 #include "io/peer/peer_transport.h"
 #include "io/storage/data_directory.h"
+#include "server/access/peer_port_consent.h"
 #include "server/clients/http_service.h"
 #include "server/discovery/address_change.h"
 #include "server/discovery/peer_admission.h"
@@ -95,6 +96,8 @@ class Server {
   io::PeerTransport transport_;
   HttpService clients_;
   ServerTls tls_;
+  PeerPortConsent consent_{options_, directory_, log_,
+                           std::bind_front(&ServerTls::set_peer_port_closed, &tls_)};
   // The server has either a phase, or the other three.
   std::unique_ptr<Phase> phase_;
   std::unique_ptr<Node> node_;

@@ -36,13 +36,13 @@ void ServerTls::follow_rules(const Node* node, bool is_new) {
                                 .own_certificate_lacks_usages = certificates_.lacks_usages(),
                                 .has_dialled_without_usages = peers_.has_dialled_without_usages()});
   if (!certificates_.follow(rules)) return;
-  peers_.set_tls(certificates_.for_peers());
+  use_for_peers();
   clients_.set_metrics_guard(rules.metrics);
 }
 
 void ServerTls::tick() {
   // Ends revoked connections whose handshakes were in progress when the list changed.
-  if (!options_.tls.peer_crl.empty()) peers_.set_tls(certificates_.for_peers());
+  if (!options_.tls.peer_crl.empty()) use_for_peers();
   std::vector<monitor::Warning> all;
   if (options_.tls.has_certificates()) all = certificates_.misfits();
   std::ranges::move(tls_warnings(peers_), std::back_inserter(all));
@@ -71,8 +71,18 @@ std::optional<NodeStatus::Tls> ServerTls::status() {
                          clients_.plain_hosts(kListedClients)};
 }
 
+void ServerTls::set_peer_port_closed(bool closed) {
+  is_peer_port_closed_ = closed;
+  use_for_peers();
+}
+
+void ServerTls::use_for_peers() {
+  peers_.set_tls(is_peer_port_closed_ ? io::TlsPolicy{.allows_plain = false}
+                                      : certificates_.for_peers());
+}
+
 void ServerTls::use_certificates() {
-  peers_.set_tls(certificates_.for_peers());
+  use_for_peers();
   clients_.set_tls(certificates_.for_clients());
 }
 

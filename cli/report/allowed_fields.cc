@@ -44,7 +44,8 @@ constexpr std::string_view kOptionValues =
     "disk-scrub-interval torn-commit-grace feature-level history-revisions history-bytes "
     "quota-bytes compression etcd-rules session-ttl session-count max-request-bytes max-txn-ops "
     "watch-progress-interval no-etcd-gateway login-ttl login-renewal bcrypt-cost auto-compaction "
-    "slow-request record-bytes log-level log-format log-file-bytes old-log-files";
+    "slow-request record-bytes log-level log-format log-file-bytes old-log-files "
+    "insecure-peers core-dumps";
 constexpr std::string_view kOptionPresence =
     "port listen advertise http-port etcd-port http-listen http-advertise listen-peer-urls "
     "listen-client-urls listen-metrics-urls initial-advertise-peer-urls advertise-client-urls "

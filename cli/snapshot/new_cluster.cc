@@ -132,7 +132,8 @@ void print_new_cluster(const Json& description, const Context& context) {
          "server.\n";
   if (description.contains("access_control")) {
     print_note("access control is on, with the users and tokens of the source", context,
-               "add --tls-cert, --tls-key and --tls-ca; without them the peer port is unprotected");
+               "add --tls-cert, --tls-key and --tls-ca; without them the peer port stays closed, "
+               "unless the source had consent to plain peer ports");
   }
 }
 

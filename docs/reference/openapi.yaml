@@ -3652,7 +3652,15 @@ components:
         etcd_rules:
           description: >-
             1 if etcd's API follows etcd's rules for users. It exists from feature level 6 on, and
-            answers leave it out while it is 0.
+            answers leave it out while it and `insecure_peers` are 0.
+          type: integer
+          minimum: 0
+          maximum: 1
+        insecure_peers:
+          description: >-
+            1 if the cluster has consent to peer ports without TLS. It exists from feature level 8
+            on, and answers leave it out while it is 0. Only `POST /auth/enable` and the servers
+            change it.
           type: integer
           minimum: 0
           maximum: 1
@@ -3759,7 +3767,9 @@ components:
       additionalProperties: false
       properties:
         insecure_peers:
-          description: Must be true while a member accepts plain connections or is not connected.
+          description: >-
+            Must be true while a member accepts plain connections or is not connected. It gives
+            consent to such peer ports, also if access control is on already.
           type: boolean
     AccessSwitched:
       type: object

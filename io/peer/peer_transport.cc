@@ -321,7 +321,7 @@ std::vector<raft::ServerId> PeerTransport::take_growing_messages() {
 
 void PeerTransport::accept(const TcpAccept& into, bool never_tls) {
   UvSocketPointer socket = accept_socket(context_.port.loop(), into, context_.open_handles);
-  if (!socket) return;
+  if (!socket || context_.tls.allows_nothing()) return;
   if (context_.receptions.size() >= context_.options.connections && !make_room()) return;
   auto reception =
       kj::heap<PeerReception>(context_, kj::heap<KjStream>(context_.port, std::move(socket)),

@@ -266,8 +266,10 @@ ParsedChange parse_access_switch(const io::HttpRequest& request, const HttpTarge
   auto fields = read_json_body(request);
   if (!fields) return std::unexpected(std::move(fields.error()));
   const bool enables = target.path == "/auth/enable";
+  const bool accepts = enables && fields->flag("insecure_peers");
   AccessRequest parsed{.command = {kv::SwitchAccess{enables}},
-                       .needs_secure_peers = enables && !fields->flag("insecure_peers")};
+                       .needs_secure_peers = enables && !accepts,
+                       .accepts_insecure_peers = accepts};
   if (auto error = fields->error()) return std::unexpected(*std::move(error));
   return parsed;
 }

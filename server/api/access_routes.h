@@ -20,6 +20,8 @@ struct AccessRequest {
   bool wants_token = false;
   // The change switches access control on, and the client has not accepted plain peer ports.
   bool needs_secure_peers = false;
+  // The change switches access control on, and the client has accepted them.
+  bool accepts_insecure_peers = false;
 };
 
 // Parses GET /auth and all reads below it.

@@ -23,6 +23,9 @@ std::expected<ReplicaRequest, ApiError> parse_change_settings(const io::HttpRequ
     const std::string name(setting.name);
     const auto value = fields->optional_number(name.c_str());
     if (!value) continue;
+    // The `operate` permission must not open a way around access control.
+    if (setting.value == &kv::Settings::insecure_peers)
+      fields->check(name.c_str(), failure("is set by 'anchorctl auth enable --insecure-peers'"));
     if (*value < setting.least || *value > setting.most) {
       fields->check(name.c_str(), failure("must be from " + std::to_string(setting.least) + " to " +
                                           std::to_string(setting.most)));

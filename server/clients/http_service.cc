@@ -519,6 +519,7 @@ void HttpService::answer(const AccessRequest& request, io::HttpTicket ticket) {
     if (!password_hash) return fail(passwords_busy());
     member_->calls.take(with_secrets(request, *password_hash), ticket, by);
   };
+  if (request.accepts_insecure_peers) handlers_.consents(caller_);
   if (request.needs_secure_peers) {
     const std::vector<raft::ServerId> insecure = node_->peers().insecure_members();
     if (insecure.empty()) return propose("");

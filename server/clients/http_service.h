@@ -42,6 +42,8 @@ class HttpService final : public ClientHandler {
     std::function<std::vector<monitor::Warning>()> warnings;
     std::function<NodeStatus::Repairs()> repairs;
     std::function<std::optional<std::string>()> takeover;
+    // An administrator accepts insecure peer ports.
+    std::function<void(const Caller&)> consents;
   };
   // `loop` and `log` must outlive this object.
   HttpService(uv_loop_t* loop, const ClientPort::Options& port_options, const Options& options,

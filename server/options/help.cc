@@ -48,7 +48,7 @@ constexpr auto kOptionGroups = std::to_array<OptionGroup>({
     {"Client",
      "http-listen http-advertise http-idle-timeout io-threads cors-origin host-whitelist "
      "no-console"},
-    {"Basic TLS", "tls-cert tls-key tls-ca tls-transition"},
+    {"Basic TLS", "tls-cert tls-key tls-ca tls-transition insecure-peers"},
     {"Client TLS",
      "tls-client-auth tls-client-ca tls-client-crl tls-client-allowed-cn tls-client-allowed-host "
      "tls-auto"},

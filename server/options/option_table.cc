@@ -544,6 +544,10 @@ constexpr auto kOptions = std::to_array<Option>({
     {"tls-transition", kSwitch,
      "accept plain connections too, while a running cluster changes to TLS",
      [](Options& o, std::string_view text) { return set_switch(o.tls.transition, text); }, "no"},
+    {"insecure-peers", kSwitch,
+     "open the peer port without TLS although access control is on; anyone who reaches it can "
+     "read and change everything",
+     [](Options& o, std::string_view text) { return set_switch(o.insecure_peers, text); }, "no"},
     {"tls-peer-cert", "FILE", "the certificate for the peer port, if it differs from --tls-cert",
      [](Options& o, std::string_view text) { return set_text(o.tls.peer_cert, text); }},
     {"tls-peer-key", "FILE", "the private key of --tls-peer-cert",

@@ -61,6 +61,8 @@ struct Options {
   bool no_etcd_gateway = false;
 
   TlsOptions tls;
+  // Consent to a peer port without verified certificates, although access control is on.
+  bool insecure_peers = false;
 
   std::string dir;  // default: ./data/<id>
   // Addresses and SRV names (peer_names.h).

@@ -50,6 +50,13 @@ TEST(SettingsRoutes, EtcdRulesNeedFeatureLevel6AndAreShownIfSet) {
   EXPECT_TRUE(put(R"({"etcd_rules":0})").contains(R"("compression":1})"));
 }
 
+TEST(SettingsRoutes, InsecurePeersIsOnlyShown) {
+  EXPECT_TRUE(refusal(kPut, "/settings", {}, R"({"insecure_peers":1})").contains("auth enable"));
+  EXPECT_TRUE(body_of(render_settings({.feature_level = 8})).contains(R"("compression":1})"));
+  EXPECT_TRUE(body_of(render_settings({.feature_level = 8, .insecure_peers = 1}))
+                  .contains(R"("etcd_rules":0,"insecure_peers":1})"));
+}
+
 TEST(CompactRoute, NeedsRevisionAndFeatureLevel4) {
   for (const char* target : {"/compact", "/compact?revision=0", "/compact?revision=x"}) {
     EXPECT_TRUE(refusal(kPost, target).starts_with("400 ")) << target;

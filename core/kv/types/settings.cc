@@ -13,9 +13,12 @@ std::span<const Setting> settings_at(std::uint64_t feature_level) {
 }
 
 std::span<const Setting> required_settings(const Settings& settings) {
-  const std::span<const Setting> all = settings_at(settings.feature_level);
-  const bool omits = all.back().value == &Settings::etcd_rules && settings.etcd_rules == 0;
-  return omits ? all.first(all.size() - 1) : all;
+  std::span<const Setting> required = settings_at(settings.feature_level);
+  for (const auto optional : {&Settings::insecure_peers, &Settings::etcd_rules}) {
+    if (required.back().value == optional && settings.*optional == 0)
+      required = required.first(required.size() - 1);
+  }
+  return required;
 }
 
 bool change(Settings& settings, const std::vector<SettingValue>& values) {

@@ -31,6 +31,9 @@ struct Settings {
   std::uint64_t compression = 1;
   // With Capability::kEtcdRules: 1 if etcd's rules for users and roles apply where anchor's differ.
   std::uint64_t etcd_rules = 0;
+  // With Capability::kPeerPortConsent: 1 if peer ports may be insecure although access control is
+  // on. The servers set it (core/start/peer_port.h).
+  std::uint64_t insecure_peers = 0;
 
   bool has(Capability capability) const { return level_has(feature_level, capability); }
   bool compresses() const { return has(Capability::kCompression) && compression != 0; }
@@ -59,12 +62,13 @@ inline constexpr auto kSettings = std::to_array<Setting>({
     {"feature_level", &Settings::feature_level, 1, kFeatureLevel},
     {"compression", &Settings::compression, 0, 1, level_of(Capability::kCompression)},
     {"etcd_rules", &Settings::etcd_rules, 0, 1, level_of(Capability::kEtcdRules)},
+    {"insecure_peers", &Settings::insecure_peers, 0, 1, level_of(Capability::kPeerPortConsent)},
 });
 
 // Returns the settings that exist at this feature level.
 std::span<const Setting> settings_at(std::uint64_t feature_level);
-// Returns those that the digest covers, that answers show, and that a snapshot must have. At
-// level 6, etcd_rules is among them only if it is set.
+// Returns those that the digest covers, that answers show, and that a snapshot must have. They end
+// with `compression`, or with the last later setting that is not zero.
 std::span<const Setting> required_settings(const Settings& settings);
 
 struct SettingValue {
