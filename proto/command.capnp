@@ -53,6 +53,9 @@ struct Command {
     addDictionary @32 :Dictionary;
     dropDictionary @33 :UInt64;
     recompress @34 :List(RecompressedValue);
+    # Feature level 8:
+    changePrefixes @35 :ChangePrefixes;
+    dropHistory @36 :UInt64;
   }
   session @13 :SessionWrite;  # null: none
   caller @22 :Caller;  # null: anonymous
@@ -224,6 +227,14 @@ struct GuardedPut {
 struct ChangeCompression {
   excluded @0 :List(Data);  # null: unchanged
   retiresDictionaries @1 :Bool;
+}
+
+# A command of its own, because older servers would ignore new fields of ChangeCompression.
+struct ChangePrefixes {
+  change @0 :ChangeCompression;
+  # At least one of these lists has an element.
+  added @1 :List(Data);
+  removed @2 :List(Data);
 }
 
 struct Dictionary {

@@ -9,6 +9,7 @@
 #include "cli/verbs/access_calls.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
+#include "core/kv/types/capabilities.h"
 #include "io/monitor/format.h"
 
 namespace anchor::cli {
@@ -32,6 +33,13 @@ std::expected<std::vector<std::string>, Failure> excluded_in(const Json& state) 
     prefixes.push_back(*std::move(prefix));
   }
   return prefixes;
+}
+
+Json prefix_list(const std::vector<std::string>& prefixes) {
+  Json list = Json::array();
+  for (const std::string& prefix : prefixes)
+    io::put_bytes(list.emplace_back(), "prefix", "prefix_encoding", prefix);
+  return list;
 }
 
 std::string both_sizes(const Json& state, const char* plain_name, const char* stored_name) {
@@ -178,12 +186,16 @@ class CompressionVerb final : public Verb {
                                      "'" + printable(*include_) + "' is not an excluded prefix",
                                      "'anchorctl compression' lists them"});
     }
+    // Like a change of rights, a delayed repetition of either request could undo a later change.
+    if (kv::level_has(number_in(before, "feature_level"), kv::Capability::kPrefixChanges)) {
+      Json fields = Json::object();
+      if (exclude_) fields["add"] = prefix_list({*exclude_});
+      if (include_) fields["remove"] = prefix_list({*include_});
+      return change_access(io::HttpMethod::kPost, "/compression/excluded", fields, context);
+    }
     if (exclude_ && std::ranges::count(*prefixes, *exclude_) == 0) prefixes->push_back(*exclude_);
-    Json fields{{"excluded", Json::array()}};
-    for (const std::string& prefix : *prefixes)
-      io::put_bytes(fields["excluded"].emplace_back(), "prefix", "prefix_encoding", prefix);
-    // Like a change of rights, a delayed repetition could undo a later change.
-    return change_access(io::HttpMethod::kPut, "/compression/excluded", fields, context);
+    return change_access(io::HttpMethod::kPut, "/compression/excluded",
+                         {{"excluded", prefix_list(*prefixes)}}, context);
   }
 
   std::optional<std::string> exclude_;

@@ -242,6 +242,7 @@ void Replica::take(const SnapshotReceived& input) {
   state_.applied_index = input.file.position.index;
   update_trust(served);
   snapshots_.installed(state_.store);
+  history_compaction_.installed();
   requests_.advance_locks(state_);
   answer(proposals_.replaced(state_.applied_index));
   answer(administration_.replaced(state_.applied_index));
@@ -343,6 +344,7 @@ void Replica::apply_committed() {
     const std::optional<kv::Command> command = decoder.next(entry);
     if (command) kv::note_command(*command, state_.store.access());
     if (command && unseen_.are_threatened_by(command->body, state_.store)) break;
+    if (command) history_compaction_.applying(*command, state_.store);
     auto result = command ? commands_.apply(state_, *command) : std::nullopt;
     if (command && !result) break;
     ++state_.applied_index;

@@ -1,5 +1,6 @@
 #include "server/api/compression_routes.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,9 +28,30 @@ io::Json dictionary_json(const kv::StoreState& store, const kv::Compression::Hel
 }
 
 ReplicaRequest compression_write(kv::ChangeCompression change) {
+  const bool changes_single_prefixes = change.changes_single_prefixes();
   ReplicaRequest write = json_write(std::move(change));
   write.answer.needs_compression = true;
+  write.answer.needs_prefix_changes = changes_single_prefixes;
   return write;
+}
+
+std::vector<std::string> read_prefixes(JsonFields& fields, const char* name) {
+  std::vector<std::string> prefixes;
+  for (const io::JsonValue& element : fields.array(name)) {
+    if (prefixes.size() == kv::Compression::kExcludedMost) {
+      fields.check(name, failure("more than " + std::to_string(prefixes.size()) +
+                                 " prefixes; use fewer and shorter ones"));
+      break;
+    }
+    JsonFields inner(element, std::string(name) + "[" + std::to_string(prefixes.size()) + "].");
+    prefixes.push_back(inner.bytes("prefix", "prefix_encoding").value_or(""));
+    if (!kv::valid_key(prefixes.back())) {
+      inner.check("prefix", failure("must have 1 to " + std::to_string(kv::kKeyBytes) +
+                                    " bytes; the setting compression=0 excludes all keys"));
+    }
+    if (const auto error = inner.error()) fields.fail(error->message);
+  }
+  return prefixes;
 }
 
 }  // namespace
@@ -38,6 +60,7 @@ io::HttpResponse render_compression(const kv::StoreState& store, const Caller& c
   const kv::Compression& compression = store.compression();
   io::Json json{{"enabled", store.settings().compresses()},
                 {"available", store.settings().has(kv::Capability::kCompression)},
+                {"feature_level", store.settings().feature_level},
                 {"revision", store.revision().value()},
                 {"keys", store.tree().size()},
                 {"compressed_values", compression.items()},
@@ -66,25 +89,21 @@ std::expected<ReplicaRequest, ApiError> parse_change_excluded(const io::HttpRequ
                                                               const HttpTarget& /*target*/) {
   auto fields = read_json_body(request);
   if (!fields) return std::unexpected(std::move(fields.error()));
-  if (!fields->has("excluded"))
-    fields->fail("the field 'excluded' is missing: list all prefixes, or give [] for none");
-  std::vector<std::string> prefixes;
-  for (const io::JsonValue& element : fields->array("excluded")) {
-    if (prefixes.size() == kv::Compression::kExcludedMost) {
-      fields->check("excluded", failure("more than " + std::to_string(prefixes.size()) +
-                                        " prefixes; use fewer and shorter ones"));
-      break;
-    }
-    JsonFields inner(element, "excluded[" + std::to_string(prefixes.size()) + "].");
-    prefixes.push_back(inner.bytes("prefix", "prefix_encoding").value_or(""));
-    if (!kv::valid_key(prefixes.back())) {
-      inner.check("prefix", failure("must have 1 to " + std::to_string(kv::kKeyBytes) +
-                                    " bytes; the setting compression=0 excludes all keys"));
-    }
-    if (const auto error = inner.error()) fields->fail(error->message);
+  kv::ChangeCompression change;
+  if (request.method == io::HttpMethod::kPut) {
+    if (!fields->has("excluded"))
+      fields->fail("the field 'excluded' is missing: list all prefixes, or give [] for none");
+    change.excluded = read_prefixes(*fields, "excluded");
+  } else {
+    change.added = read_prefixes(*fields, "add");
+    change.removed = read_prefixes(*fields, "remove");
+    if (!change.changes_single_prefixes())
+      fields->fail("no prefix is given: list some in 'add' or 'remove'");
+    if (std::ranges::find_first_of(change.added, change.removed) != change.added.end())
+      fields->fail("'add' and 'remove' have the same prefix: list it only once");
   }
   if (auto error = fields->error()) return std::unexpected(*std::move(error));
-  return compression_write({.excluded = std::move(prefixes)});
+  return compression_write(std::move(change));
 }
 
 std::expected<ReplicaRequest, ApiError> parse_retire_dictionaries(

@@ -18,7 +18,8 @@ struct CompressionRequest {};
 // Names an excluded prefix only if the caller may change the list, or read all keys with it.
 io::HttpResponse render_compression(const kv::StoreState& store, const Caller& caller);
 
-// PUT /compression/excluded. The body has all prefixes.
+// PUT /compression/excluded, whose body has all prefixes, and POST, whose body has those to add and
+// to remove.
 std::expected<ReplicaRequest, ApiError> parse_change_excluded(const io::HttpRequest& request,
                                                               const HttpTarget& target);
 // POST /compression/retire.

@@ -59,6 +59,7 @@ struct OutcomeRenderer {
     return error(previous_values_too_large());
   }
   io::HttpResponse operator()(const kv::InvalidCommand&) const {
+    if (options.needs_prefix_changes) return error(prefix_changes_need_level());
     if (options.needs_compression) return error(compression_needs_level());
     if (options.needs_etcd_rules) return error(etcd_rules_need_level());
     // The route has checked everything else about the settings.

@@ -46,8 +46,9 @@ struct AnswerOptions {
   // (key_routes.cc).
   bool compares_tags = false;
   bool changes_settings = false;
-  bool needs_compression = false;  // the command is invalid without kv::Capability::kCompression
-  bool needs_etcd_rules = false;   // or without kv::Capability::kEtcdRules
+  bool needs_compression = false;     // the command is invalid without kv::Capability::kCompression
+  bool needs_etcd_rules = false;      // or without kv::Capability::kEtcdRules
+  bool needs_prefix_changes = false;  // or without kv::Capability::kPrefixChanges
   bool is_extended = false;  // the command is invalid without kv::Capability::kExtendedCommands
   kv::LeaseId lease{};       // the one asked about, or the one that such a write gives the key
   PageOptions page{};

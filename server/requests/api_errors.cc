@@ -330,6 +330,15 @@ ApiError extended_commands_needed() {
               "this request needs feature level 4: upgrade all servers, then run 'anchorctl "
               "settings feature_level=4', which cannot be undone"};
 }
+ApiError prefix_changes_need_level() {
+  return {.status = 409,
+          .code = "feature_level",
+          .message =
+              "adding and removing single prefixes needs feature level 8; nothing was changed. "
+              "Replace the whole list with PUT, or upgrade all servers and run 'anchorctl "
+              "settings feature_level=8', which cannot be undone"};
+}
+
 ApiError compression_needs_level() {
   return {.status = 409,
           .code = "feature_level",
@@ -508,7 +517,8 @@ ApiError access_denied(const kv::Denied& denied, bool names_keys) {
   std::string message = "the user " + in_quotes(denied.user);
   // Released clients search for "does not own".
   message += denied.right == kv::Right::kOwner
-                 ? " does not own this lease or session, or may not read the session's last "
+                 ? " does not own this lease or session, may not write all keys of the lease, or "
+                   "may not read the session's last "
                    "answer. Only root may end those from before access control"
                  : " lacks the " + in_quotes(right_name(denied.right)) + " permission";
   if (names_keys && (denied.right == kv::Right::kRead || denied.right == kv::Right::kWrite))

@@ -99,6 +99,7 @@ ApiError entry_compacted(raft::Index index);
 ApiError revision_in_future(kv::Revision current);
 ApiError state_unmet(kv::Unmet::Reason reason);
 ApiError extended_commands_needed();
+ApiError prefix_changes_need_level();
 ApiError compression_needs_level();
 ApiError etcd_rules_need_level();
 ApiError lease_not_found();

@@ -52,8 +52,10 @@ std::optional<std::string> administrative_details(const ParsedRequest& request, 
       details += " " + name + "=" + std::to_string(value);
   } else if (command != nullptr && std::holds_alternative<kv::ChangeCompression>(command->body)) {
     // Users who may read the events may not have the right to learn the prefixes.
-    const auto& excluded = std::get<kv::ChangeCompression>(command->body).excluded;
-    if (excluded) details += " prefixes=" + std::to_string(excluded->size());
+    const auto& change = std::get<kv::ChangeCompression>(command->body);
+    if (change.excluded) details += " prefixes=" + std::to_string(change.excluded->size());
+    if (!change.added.empty()) details += " added=" + std::to_string(change.added.size());
+    if (!change.removed.empty()) details += " removed=" + std::to_string(change.removed.size());
   } else if (const auto* call = std::get_if<etcd::Request>(&request)) {
     const auto of_call = etcd::audited_details(*call, with_keys);
     if (!of_call) return std::nullopt;

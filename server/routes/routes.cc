@@ -131,7 +131,7 @@ constexpr auto kRoutes = std::to_array<Route>({
      {.with_body = kPut, .parameter = "force"}},
     {"/compact", kPost, kOperate, by<parse_compact>, {.parameter = "revision"}},
     {"/compression", kReads, kMonitor, always<CompressionRequest{}>},
-    {"/compression/excluded", kPut, kOperate, by<parse_change_excluded>, {.with_body = kPut}},
+    {"/compression/excluded", kPut | kPost, kOperate, by<parse_change_excluded>, kJsonRules},
     {"/compression/retire", kPost, kOperate, by<parse_retire_dictionaries>},
     {"/join", kPost, kOperate, by<parse_join>, kAdminRules},
     {"/remove", kPost, kOperate, by<parse_remove>, kAdminRules},

@@ -36,7 +36,13 @@ kv::CommandBody CompressionOperator::choose_change() {
   constexpr std::array kPrefixes{"k0", "k1", "k1", "k1-", "k2", "j", "j0", ""};
   std::vector<std::string> prefixes(draw(3));
   for (std::string& prefix : prefixes) prefix = kPrefixes.at(draw(kPrefixes.size()));
-  return kv::ChangeCompression{std::move(prefixes), draw(8) == 0};
+  if (draw(settings.has(kv::Capability::kPrefixChanges) ? 2 : 8) != 0)
+    return kv::ChangeCompression{std::move(prefixes), draw(8) == 0};
+  // Another change may remove the same prefix first.
+  std::vector<std::string> removed = driver_.model().compression_rules().excluded;
+  std::erase_if(removed, [this](const std::string& /*prefix*/) { return draw(2) == 0; });
+  if (draw(8) == 0) removed.emplace_back("k2");
+  return kv::ChangeCompression{.added = std::move(prefixes), .removed = std::move(removed)};
 }
 
 }  // namespace anchor::sim

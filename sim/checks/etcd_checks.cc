@@ -12,6 +12,7 @@ void EtcdChecks::applied(raft::Index index, const kv::Command& command,
                          std::uint64_t digest) {
   count(command, result, store);
   const auto* compact = std::get_if<kv::Compact>(&command.body);
+  if (std::holds_alternative<kv::DropHistory>(command.body)) return check_state(index, store);
   const bool compacts =
       std::holds_alternative<kv::CompactionDone>(result) && compact->revision != kv::Revision();
   if (!compacts && !std::holds_alternative<kv::LoggedIn>(result)) return;

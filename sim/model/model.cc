@@ -6,6 +6,15 @@
 #include "core/kv/keys/history.h"
 
 namespace anchor::sim {
+namespace {
+
+bool is_of_level_eight(const kv::CommandBody& body) {
+  const auto* change = std::get_if<kv::ChangeCompression>(&body);
+  if (change != nullptr) return change->added.size() + change->removed.size() > 0;
+  return std::holds_alternative<kv::DropHistory>(body);
+}
+
+}  // namespace
 
 bool is_valid(const kv::ChangeSettings& change, const kv::Settings& before) {
   std::uint64_t level = before.feature_level;
@@ -64,6 +73,7 @@ kv::CommandResult Model::apply(const Bytes* command, raft::Term term) {
     return kv::InvalidCommand{};
   }
   if (!has_etcd_level() && is_of_etcd_level(decoded->body)) return kv::InvalidCommand{};
+  if (settings_.feature_level < 8 && is_of_level_eight(decoded->body)) return kv::InvalidCommand{};
   if (!rights(now()).allows(*decoded) || !owners_allow(*decoded)) return kv::Denied{};
   if (auto refusal = expand_puts(decoded->body)) return *std::move(refusal);
   user_ = rights(now()).enabled ? decoded->caller.user : UserId();
@@ -92,6 +102,7 @@ kv::CommandResult Model::run(const kv::CommandBody& body) {
   }
   if (auto result = run_for_compression(body)) return *std::move(result);
   if (const auto* command = std::get_if<kv::Compact>(&body)) return compact(*command);
+  if (const auto* command = std::get_if<kv::DropHistory>(&body)) return drop_history(*command);
   if (const auto* command = std::get_if<kv::GrantLease>(&body)) return grant(*command);
   if (const auto* command = std::get_if<kv::RevokeLease>(&body)) return revoke(*command);
   if (const auto* command = std::get_if<kv::ExpireLeases>(&body)) return expire(*command);
@@ -344,6 +355,12 @@ kv::CommandResult Model::compact(const kv::Compact& compact) {
   state.compaction = compact.revision;
   while (!history_.empty() && history_.front().revision < compact.revision) drop_oldest_revision();
   return kv::CompactionDone{state.revision};
+}
+
+kv::CommandResult Model::drop_history(const kv::DropHistory& drop) {
+  if (drop.through > states_.back().revision) return kv::Unmet{kv::Unmet::Reason::kFutureRevision};
+  while (!history_.empty() && history_.front().revision <= drop.through) drop_oldest_revision();
+  return kv::CompactionDone{states_.back().revision};
 }
 
 // --- Reading ------------------------------------------------------------------------------------

@@ -179,6 +179,7 @@ class Model {
   kv::OperationResult operate(const kv::Operation& operation, Path& path);
   kv::OperationResult read(const kv::Operation& operation, Path& path, raft::Index index) const;
   kv::CommandResult compact(const kv::Compact& compact);
+  kv::CommandResult drop_history(const kv::DropHistory& drop);
   kv::CommandResult expire(const kv::ExpireSessions& expire);
   kv::CommandResult grant(const kv::GrantLease& grant);
   kv::CommandResult revoke(const kv::RevokeLease& revoke);

@@ -104,6 +104,11 @@ bool Model::owners_allow(const kv::Command& command) const {
   bool allowed = true;
   for (const kv::LeaseId id : leases_used(command.body)) {
     allowed &= current.allows_use(caller, lease_owner(id, now()).value_or(UserId()));
+    if (id == kv::LeaseId() || settings_.feature_level < 8) continue;
+    for (const auto& [key, state] : present_) {
+      allowed &=
+          state.lease != id || current.allows(caller, kv::Right::kWrite, kv::KeyRange::of_key(key));
+    }
   }
   const auto* revoke = std::get_if<kv::RevokeLease>(&command.body);
   if (revoke != nullptr && has_lease(revoke->id)) {

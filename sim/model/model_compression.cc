@@ -83,15 +83,29 @@ std::optional<kv::CommandResult> Model::run_for_compression(const kv::CommandBod
 }
 
 kv::CommandResult Model::change_compression(const kv::ChangeCompression& change) {
-  if (change.excluded) {
-    if (change.excluded->size() > kv::Compression::kExcludedMost) return kv::InvalidCommand{};
+  std::optional<std::vector<std::string>> excluded = change.excluded;
+  if (!change.added.empty() || !change.removed.empty()) {
+    const std::vector<std::string> before = excluded.value_or(compression_rules_.excluded);
+    std::set<std::string> after(before.begin(), before.end());
+    for (const std::string& prefix : change.removed) {
+      if (std::ranges::count(before, prefix) == 0)
+        return kv::ChangeRefused{kv::ChangeRefused::Reason::kNotFound};
+      after.erase(prefix);
+    }
+    after.insert(change.added.begin(), change.added.end());
+    if (after.size() > kv::Compression::kExcludedMost)
+      return kv::ChangeRefused{kv::ChangeRefused::Reason::kLimit};
+    excluded.emplace(after.begin(), after.end());
+  }
+  if (excluded) {
+    if (excluded->size() > kv::Compression::kExcludedMost) return kv::InvalidCommand{};
     bool excludes_more = false;
-    for (const std::string& prefix : *change.excluded) {
+    for (const std::string& prefix : *excluded) {
       if (!kv::valid_key(prefix)) return kv::InvalidCommand{};
       excludes_more |= !is_excluded(prefix);
     }
     if (excludes_more) retire_dictionaries();
-    const std::set<std::string> sorted(change.excluded->begin(), change.excluded->end());
+    const std::set<std::string> sorted(excluded->begin(), excluded->end());
     compression_rules_.excluded.assign(sorted.begin(), sorted.end());
   }
   if (change.retires_dictionaries) retire_dictionaries();

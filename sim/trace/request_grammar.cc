@@ -299,6 +299,8 @@ void describe_part(Syntax& syntax, kv::ChangeCompression& change) {
   syntax.flag("exclude-nothing", nothing);
   if (nothing && !prefixes.empty()) Syntax::fail("'exclude-nothing' contradicts 'exclude'");
   if (nothing || !prefixes.empty()) change.excluded = std::move(prefixes);
+  syntax.list("add", change.added, [&](std::string& prefix) { syntax.operand(prefix); });
+  syntax.list("remove", change.removed, [&](std::string& prefix) { syntax.operand(prefix); });
   syntax.flag("retire", change.retires_dictionaries);
 }
 
@@ -307,6 +309,10 @@ template <typename Part>
   requires std::same_as<Part, kv::AddDictionary> || std::same_as<Part, kv::DropDictionary>
 void describe_part(Syntax& syntax, Part& part) {
   syntax.operand(part.number);
+}
+
+void describe_part(Syntax& syntax, kv::DropHistory& drop) {
+  syntax.operand(drop.through);
 }
 
 void describe_part(Syntax& syntax, kv::Recompress& recompress) {
@@ -456,7 +462,8 @@ std::string_view verb_of(const RequestBody& body) {
                        "compression",
                        "add-dictionary",
                        "drop-dictionary",
-                       "recompress"},
+                       "recompress",
+                       "drop-history"},
                       command->body);
   }
   if (const auto* read = std::get_if<Read>(&body))

@@ -46,6 +46,14 @@ TEST(CompressionVerb, KeepsOtherExcludedPrefixes) {
   EXPECT_EQ(run_at(node, {"--exclude", ""}).code, ExitCode::kUsage);
 }
 
+TEST(CompressionVerb, SendsOnlyChangedPrefixesFromFeatureLevel8) {
+  const FakeNode node(response(200, R"({"enabled": true, "feature_level": 8,
+      "excluded": [{"prefix": "a"}, {"prefix": "b"}]})"));
+  EXPECT_EQ(run_at(node, {"--exclude", "c", "--include", "a"}).code, ExitCode::kOk);
+  EXPECT_EQ(node.requests().at(1),
+            R"(POST /compression/excluded [{"add":[{"prefix":"c"}],"remove":[{"prefix":"a"}]}])");
+}
+
 TEST(CompressionVerb, NamesNextStepForOlderServerOrLevel) {
   const FakeNode older(error_response(404, "not_found"));
   EXPECT_TRUE(run_at(older, {}).error.contains("too old"));

@@ -108,6 +108,7 @@ const std::vector<Row> kRows{
     {{"POST"}, "/compact?revision=<new revision>", kOperate},
     {{"GET", "HEAD"}, "/compression", kMonitor},
     {{"PUT"}, "/compression/excluded", kOperate, R"({"excluded": [{"prefix": "app/"}]})"},
+    {{"POST"}, "/compression/excluded", kOperate, R"({"add": [{"prefix": "app/"}]})"},
     {{"POST"}, "/compression/retire", kOperate},
     {{"POST"}, "/snapshot", kOperate},
     {{"POST"}, "/purge", kOperate},

@@ -37,6 +37,21 @@ TEST(CompressionRoutes, ExcludedPrefixesAreReplacedAndMayBeAnyBytes) {
   EXPECT_EQ(shown(store)["excluded"], nlohmann::json::parse(body)["excluded"]);
 }
 
+TEST(CompressionRoutes, SinglePrefixesAreAddedAndRemovedFromFeatureLevel8) {
+  kv::Store store;
+  store.apply(kv::ChangeSettings{{{"feature_level", 7}}});
+  const char* body = R"({"add":[{"prefix":"a"}],"remove":[{"prefix":"/kubernetes.io/secrets/"}]})";
+  expect_error(send(store, kPost, kExcluded, body), 409, "feature_level");
+  store.apply(kv::ChangeSettings{{{"feature_level", 8}}});
+  EXPECT_EQ(send(store, kPost, kExcluded, body).status, 200);
+  EXPECT_EQ(shown(store)["excluded"].dump(), R"([{"prefix":"/registry/secrets/"},{"prefix":"a"}])");
+  expect_error(send(store, kPost, kExcluded, body), 404, "not_found");
+  EXPECT_EQ(administrative_details(parse(kPost, kExcluded, {}, body)), " added=1 removed=1");
+  for (const char* invalid : {"{}", R"({"excluded":[]})", R"({"add":[{"prefix":""}]})",
+                              R"({"add":[{"prefix":"a"}],"remove":[{"prefix":"a"}]})"})
+    EXPECT_TRUE(refusal(kPost, kExcluded, {}, invalid).starts_with("400 ")) << invalid;
+}
+
 TEST(CompressionRoutes, RefusesInvalidLists) {
   std::string many = R"({"excluded":[{"prefix":"a"})";
   for (std::size_t i = 0; i < kv::Compression::kExcludedMost; ++i) many += R"(,{"prefix":"a"})";

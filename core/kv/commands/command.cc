@@ -7,6 +7,11 @@ struct CommandSize {
   static std::size_t of(const KeyRange& range) {
     return 32 + range.start.size() + (range.end ? range.end->size() : 0);
   }
+  static std::size_t of(const std::vector<std::string>& prefixes) {
+    std::size_t size = 0;
+    for (const std::string& prefix : prefixes) size += 16 + prefix.size();
+    return size;
+  }
   static std::size_t of(const std::vector<Operation>& operations) {
     std::size_t size = 0;
     for (const Operation& operation : operations) {
@@ -49,14 +54,14 @@ struct CommandSize {
   std::size_t operator()(const CheckDigest&) const { return 0; }
   std::size_t operator()(const JudgeDigest&) const { return 32; }
   std::size_t operator()(const Compact&) const { return 0; }
+  std::size_t operator()(const DropHistory&) const { return 0; }
   std::size_t operator()(const LogIn& login) const {
     return (login.renews != 0 ? 48 : 32) + login.token_hash.size();
   }
   std::size_t operator()(const ChangeCompression& change) const {
-    std::size_t size = 32;
-    if (!change.excluded) return size;
-    for (const std::string& prefix : *change.excluded) size += 16 + prefix.size();
-    return size;
+    const std::size_t size = 32 + (change.excluded ? of(*change.excluded) : 0);
+    if (!change.changes_single_prefixes()) return size;
+    return size + 32 + of(change.added) + of(change.removed);
   }
   std::size_t operator()(const AddDictionary& add) const { return 32 + add.bytes.size(); }
   std::size_t operator()(const DropDictionary&) const { return 0; }
@@ -85,7 +90,24 @@ bool only_leaders_propose(const CommandBody& body) {
   return std::holds_alternative<ExpireSessions>(body) ||
          std::holds_alternative<ExpireLeases>(body) || std::holds_alternative<CheckDigest>(body) ||
          std::holds_alternative<JudgeDigest>(body) || std::holds_alternative<AddDictionary>(body) ||
-         std::holds_alternative<DropDictionary>(body) || std::holds_alternative<Recompress>(body);
+         std::holds_alternative<DropDictionary>(body) || std::holds_alternative<Recompress>(body) ||
+         std::holds_alternative<DropHistory>(body);
+}
+
+std::vector<ItemRef> items_in(const CommandResult& answer) {
+  if (const auto* put = std::get_if<PutDone>(&answer)) return {put->previous};
+  if (const auto* erase = std::get_if<DeleteDone>(&answer)) return {erase->previous};
+  std::vector<ItemRef> items;
+  const auto* done = std::get_if<TransactionDone>(&answer);
+  if (done == nullptr) return items;
+  for (const OperationResult& result : done->results) {
+    if (const auto* put = std::get_if<PutResult>(&result)) items.push_back(put->previous);
+    if (const auto* erase = std::get_if<DeleteResult>(&result))
+      items.insert(items.end(), erase->previous.begin(), erase->previous.end());
+    if (const auto* get = std::get_if<GetResult>(&result))
+      items.insert(items.end(), get->items.begin(), get->items.end());
+  }
+  return items;
 }
 
 std::size_t command_bytes(const CommandBody& body) {

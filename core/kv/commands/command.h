@@ -111,6 +111,14 @@ struct Compact {
   friend bool operator==(const Compact&, const Compact&) = default;
 };
 
+// Drops the changes up to and including a revision, and with them the values that they have deleted
+// or replaced. Needs Capability::kDropHistory.
+struct DropHistory {
+  Revision through;
+
+  friend bool operator==(const DropHistory&, const DropHistory&) = default;
+};
+
 struct OpenSession {
   friend bool operator==(const OpenSession&, const OpenSession&) = default;
 };
@@ -162,7 +170,13 @@ struct JudgeDigest {
 struct ChangeCompression {
   std::optional<std::vector<std::string>> excluded{};  // nullopt: the prefixes stay
   bool retires_dictionaries = false;
+  // Changes of single prefixes, which leave the others as they are. The command is refused if a
+  // prefix to remove is not among the excluded ones.
+  std::vector<std::string> added{};
+  std::vector<std::string> removed{};
 
+  // Such a command needs Capability::kPrefixChanges.
+  bool changes_single_prefixes() const { return !added.empty() || !removed.empty(); }
   friend bool operator==(const ChangeCompression&, const ChangeCompression&) = default;
 };
 
@@ -198,7 +212,7 @@ using CommandBody =
     LargeVariant<Put, Delete, DeleteRange, Transaction, OpenSession, CloseSession, ExpireSessions,
                  ChangeSettings, CheckDigest, JudgeDigest, GrantLease, RevokeLease, ExpireLeases,
                  ChangeAccess, Compact, LogIn, ChangeCompression, AddDictionary, DropDictionary,
-                 Recompress>;
+                 Recompress, DropHistory>;
 
 // Calls `visit` with each Put or PutOperation in a CommandBody or a Transaction, also nested ones.
 template <typename Body, typename Visit>
@@ -332,6 +346,7 @@ struct DigestJudged {
   DigestVerdict verdict{};
 };
 
+// The answer to Compact and DropHistory.
 struct CompactionDone {
   Revision revision;
 };
@@ -380,6 +395,9 @@ using CommandResult =
                  ResultTooLarge, InvalidCommand, LeaseGranted, LeaseRevoked, LeasesExpired,
                  LeaseUnknown, LeasesFull, AccessChanged, ChangeRefused, Denied, CompactionDone,
                  LoggedIn, Unmet, CompressionChanged, DictionaryDropped>;
+
+// Returns the items that the answer to a write in a session shows. Some may be null.
+std::vector<ItemRef> items_in(const CommandResult& answer);
 
 // Returns whether both answers have the same encoding.
 bool operator==(const CommandResult& a, const CommandResult& b);

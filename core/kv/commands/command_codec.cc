@@ -171,6 +171,7 @@ struct CommandWriter {
   void operator()(const AddDictionary& add) { write_command(builder, add); }
   void operator()(const DropDictionary& drop) { builder.setDropDictionary(drop.number); }
   void operator()(const Recompress& recompress) { write_command(builder, recompress); }
+  void operator()(const DropHistory& drop) { builder.setDropHistory(drop.through.value()); }
   void operator()(const CheckDigest& check) { builder.setCheckDigest(check.number); }
   void operator()(const JudgeDigest& judge) {
     auto to = builder.initJudgeDigest();
@@ -407,6 +408,8 @@ Result<CommandBody> read_body(proto::Command::Reader from, const Bytes& buffer) 
       return read_any_transaction(from, buffer);
     case proto::Command::COMPACT:
       return Compact{Revision(from.getCompact())};
+    case proto::Command::DROP_HISTORY:
+      return DropHistory{Revision(from.getDropHistory())};
     case proto::Command::LOG_IN:
       return read_login(from.getLogIn(), 0);
     case proto::Command::RENEW_LOGIN:
@@ -437,6 +440,8 @@ Result<CommandBody> read_body(proto::Command::Reader from, const Bytes& buffer) 
       return read_guarded_put(from.getGuardedPut(), buffer);
     case proto::Command::CHANGE_COMPRESSION:
       return read_change_compression(from.getChangeCompression());
+    case proto::Command::CHANGE_PREFIXES:
+      return read_change_prefixes(from.getChangePrefixes());
     case proto::Command::ADD_DICTIONARY:
       return AddDictionary{from.getAddDictionary().getNumber(),
                            as_slice(from.getAddDictionary().getBytes(), buffer)};
@@ -491,7 +496,7 @@ bool only_leaders_propose(const Bytes& command) {
   const auto read = [](proto::Command::Reader from, const Bytes& /*buffer*/) -> Result<bool> {
     return from.isExpireSessions() || from.isExpireLeases() || from.isCheckDigest() ||
            from.isJudgeDigest() || from.isAddDictionary() || from.isDropDictionary() ||
-           from.isRecompress();
+           from.isRecompress() || from.isDropHistory();
   };
   const auto only_leaders = wire::read_flat<proto::Command>(command, read);
   return only_leaders && *only_leaders;

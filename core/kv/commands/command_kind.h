@@ -28,7 +28,8 @@ inline const char* kind_name(const CommandBody& body) {
                                      "change_compression",
                                      "add_dictionary",
                                      "drop_dictionary",
-                                     "recompress"};
+                                     "recompress",
+                                     "drop_history"};
   static_assert(kNames.size() == std::variant_size_v<CommandBody>);
   return kNames[body.index()];
 }

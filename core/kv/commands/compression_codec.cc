@@ -1,6 +1,8 @@
 #include "core/kv/commands/compression_codec.h"
 
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "core/kv/types/item_codec.h"
 #include "core/wire/flat_message.h"
@@ -49,6 +51,23 @@ bool has_intact_values(proto::Transaction::Reader transaction) {
   return true;
 }
 
+void write_prefixes(capnp::List<capnp::Data>::Builder to,
+                    const std::vector<std::string>& prefixes) {
+  for (unsigned i = 0; i < to.size(); ++i) to.set(i, wire::as_data(prefixes[i]));
+}
+
+std::vector<std::string> read_prefixes(capnp::List<capnp::Data>::Reader from) {
+  std::vector<std::string> prefixes;
+  for (const capnp::Data::Reader prefix : from) prefixes.push_back(as_string(prefix));
+  return prefixes;
+}
+
+void write_rules(proto::ChangeCompression::Builder to, const ChangeCompression& change) {
+  to.setRetiresDictionaries(change.retires_dictionaries);
+  if (!change.excluded) return;
+  write_prefixes(to.initExcluded(static_cast<unsigned>(change.excluded->size())), *change.excluded);
+}
+
 }  // namespace
 
 bool write_guarded_put(proto::Command::Builder to, const Transaction& transaction,
@@ -68,11 +87,11 @@ bool write_guarded_put(proto::Command::Builder to, const Transaction& transactio
 }
 
 void write_command(proto::Command::Builder to, const ChangeCompression& change) {
-  auto builder = to.initChangeCompression();
-  builder.setRetiresDictionaries(change.retires_dictionaries);
-  if (!change.excluded) return;
-  auto list = builder.initExcluded(static_cast<unsigned>(change.excluded->size()));
-  for (unsigned i = 0; i < list.size(); ++i) list.set(i, wire::as_data((*change.excluded)[i]));
+  if (!change.changes_single_prefixes()) return write_rules(to.initChangeCompression(), change);
+  auto builder = to.initChangePrefixes();
+  write_rules(builder.initChange(), change);
+  write_prefixes(builder.initAdded(static_cast<unsigned>(change.added.size())), change.added);
+  write_prefixes(builder.initRemoved(static_cast<unsigned>(change.removed.size())), change.removed);
 }
 
 void write_command(proto::Command::Builder to, const AddDictionary& add) {
@@ -116,10 +135,15 @@ Result<CommandBody> read_guarded_put(proto::GuardedPut::Reader from, const Bytes
 
 ChangeCompression read_change_compression(proto::ChangeCompression::Reader from) {
   ChangeCompression change{.retires_dictionaries = from.getRetiresDictionaries()};
-  if (!from.hasExcluded()) return change;
-  change.excluded.emplace();
-  for (const capnp::Data::Reader prefix : from.getExcluded())
-    change.excluded->push_back(as_string(prefix));
+  if (from.hasExcluded()) change.excluded = read_prefixes(from.getExcluded());
+  return change;
+}
+
+Result<CommandBody> read_change_prefixes(proto::ChangePrefixes::Reader from) {
+  ChangeCompression change = read_change_compression(from.getChange());
+  change.added = read_prefixes(from.getAdded());
+  change.removed = read_prefixes(from.getRemoved());
+  if (!change.changes_single_prefixes()) return failure("a change of prefixes names none");
   return change;
 }
 

@@ -17,6 +17,7 @@ void write_command(proto::Command::Builder to, const Recompress& recompress);
 Result<Bytes> read_value(capnp::Data::Reader from, bool compressed, const Bytes& buffer);
 Result<CommandBody> read_guarded_put(proto::GuardedPut::Reader from, const Bytes& buffer);
 ChangeCompression read_change_compression(proto::ChangeCompression::Reader from);
+Result<CommandBody> read_change_prefixes(proto::ChangePrefixes::Reader from);
 Result<CommandBody> read_recompress(capnp::List<proto::RecompressedValue>::Reader from,
                                     const Bytes& buffer);
 

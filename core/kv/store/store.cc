@@ -1,6 +1,9 @@
 #include "core/kv/store/store.h"
 
 #include <algorithm>
+#include <expected>
+#include <set>
+#include <string>
 
 #include "core/base/assert.h"
 #include "core/kv/store/store_rights.h"
@@ -30,6 +33,24 @@ bool allowed_in_session(const CommandBody& body) {
   if (const auto* transaction = std::get_if<Transaction>(&body)) return fits_session(*transaction);
   return std::holds_alternative<Put>(body) || std::holds_alternative<Delete>(body) ||
          std::holds_alternative<DeleteRange>(body);
+}
+
+// Returns the prefixes without those that the command removes, and with those that it adds.
+std::expected<std::vector<std::string>, ChangeRefused> with_changes(
+    const std::vector<std::string>& before, const ChangeCompression& command) {
+  std::set<std::string> prefixes(before.begin(), before.end());
+  for (const std::string& prefix : std::set(command.removed.begin(), command.removed.end())) {
+    if (prefixes.erase(prefix) > 0) continue;
+    return std::unexpected(
+        ChangeRefused{ChangeRefused::Reason::kNotFound,
+                      "a prefix to remove is not excluded; nothing was changed"});
+  }
+  prefixes.insert(command.added.begin(), command.added.end());
+  if (prefixes.size() <= Compression::kExcludedMost)
+    return std::vector(prefixes.begin(), prefixes.end());
+  return std::unexpected(ChangeRefused{
+      ChangeRefused::Reason::kLimit, "at most " + std::to_string(Compression::kExcludedMost) +
+                                         " prefixes can be excluded; use fewer and shorter ones"});
 }
 
 template <typename Body>
@@ -64,6 +85,15 @@ std::optional<Denied> Store::check_rights(const Command& command) const {
 std::optional<CommandResult> Store::refuse(const Command& command) const {
   // Servers that know only a lower level give the same answer.
   if (!settings_.has(Capability::kExtendedCommands) && is_extended(command.body)) {
+    return InvalidCommand{};
+  }
+  if (std::holds_alternative<DropHistory>(command.body) &&
+      !settings_.has(Capability::kDropHistory)) {
+    return InvalidCommand{};
+  }
+  const auto* rules = std::get_if<ChangeCompression>(&command.body);
+  if (rules != nullptr && rules->changes_single_prefixes() &&
+      !settings_.has(Capability::kPrefixChanges)) {
     return InvalidCommand{};
   }
   const auto* change = std::get_if<ChangeAccess>(&command.body);
@@ -121,6 +151,7 @@ CommandResult Store::run(const CommandBody& body, const Caller& caller) {
     CommandResult operator()(const CheckDigest& command) { return store.check_digest(command); }
     CommandResult operator()(const JudgeDigest& command) { return store.judge_digest(command); }
     CommandResult operator()(const Compact& command) { return store.compact(command); }
+    CommandResult operator()(const DropHistory& command) { return store.drop_history(command); }
     CommandResult operator()(const LogIn& command) { return store.log_in(command, caller); }
     CommandResult operator()(const ChangeCompression& command) {
       return store.change_compression(command);
@@ -196,6 +227,14 @@ CommandResult Store::compact(const Compact& command) {
   return CompactionDone{revision_};
 }
 
+CommandResult Store::drop_history(const DropHistory& command) {
+  if (command.through > revision_) return Unmet{Unmet::Reason::kFutureRevision};
+  // An older tree would keep the deleted values in memory.
+  history_.end_revision(tree_, 0);
+  history_.compact(revision_ - command.through, UINT64_MAX);
+  return CompactionDone{revision_};
+}
+
 CommandResult Store::log_in(const LogIn& command, const Caller& caller) {
   if (command.token_hash.size() != kTokenHashBytes) return InvalidCommand{};
   if (access_.user_of(caller) == nullptr) return Denied();
@@ -252,8 +291,13 @@ CommandResult Store::judge_digest(const JudgeDigest& command) const {
 // --- Compression --------------------------------------------------------------------------------
 
 CommandResult Store::change_compression(const ChangeCompression& command) {
-  if (command.excluded && !compression_.exclude(*command.excluded, revision_))
-    return InvalidCommand{};
+  std::optional<std::vector<std::string>> excluded = command.excluded;
+  if (command.changes_single_prefixes()) {
+    auto changed = with_changes(excluded.value_or(compression_.rules().excluded), command);
+    if (!changed) return std::move(changed.error());
+    excluded = *std::move(changed);
+  }
+  if (excluded && !compression_.exclude(*std::move(excluded), revision_)) return InvalidCommand{};
   if (command.retires_dictionaries) compression_.retire_all(revision_);
   return CompressionChanged{};
 }

@@ -81,6 +81,7 @@ class Store : public StoreState {
   CommandResult change_settings(const ChangeSettings& command);
   CommandResult change_access(const ChangeAccess& command, const Caller& caller);
   CommandResult compact(const Compact& command);
+  CommandResult drop_history(const DropHistory& command);
   CommandResult log_in(const LogIn& command, const Caller& caller);
   CommandResult change_compression(const ChangeCompression& command);
   CommandResult add_dictionary(const AddDictionary& command);

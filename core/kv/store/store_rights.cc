@@ -1,7 +1,35 @@
 #include "core/kv/store/store_rights.h"
 
+#include <string>
+#include <string_view>
+
 namespace anchor::kv {
 namespace {
+
+// Returns a range that lets the user write the key; null if there is none.
+const KeyRange* write_range_with(const Access& access, const User& user, std::string_view key) {
+  for (const std::string& name : user.roles) {
+    for (const KeyRange& range : access.roles().at(name)->write) {
+      if (range.contains(key)) return &range;
+    }
+  }
+  return nullptr;
+}
+
+// Returns whether the caller may write all keys of the lease. A lease may have millions, so this
+// looks only at the first one in each of the caller's ranges.
+bool writes_all_keys_of(const StoreState& store, const Caller& caller, LeaseId id) {
+  if (!store.access().check(caller, Right::kRoot)) return true;
+  const User* user = store.access().user_of(caller);
+  if (user == nullptr) return false;
+  for (auto next = store.leases().keys(id, {}, 1); !next.empty();) {
+    const KeyRange* range = write_range_with(store.access(), *user, next.front());
+    if (range == nullptr) return false;
+    if (!range->end) break;
+    next = store.leases().keys(id, *range->end, 1);
+  }
+  return true;
+}
 
 // Checks the parts of a command, and keeps the first right that the caller lacks.
 struct RightsCheck {
@@ -19,6 +47,10 @@ struct RightsCheck {
   void need_lease(LeaseId id) {
     if (id == LeaseId()) return;
     if (const auto lease = store.leases().find(id)) need_use(lease->owner);
+    // The refusal does not name the key, since that would show that it exists.
+    if (!denied && store.settings().has(Capability::kLeaseKeyRights) &&
+        !writes_all_keys_of(store, caller, id))
+      need(Right::kOwner);
   }
   template <typename Keys>
   void need_write(const Keys& keys, bool also_reads) {
@@ -91,6 +123,7 @@ struct RightsCheck {
   void operator()(const AddDictionary&) { need_server(); }
   void operator()(const DropDictionary&) { need_server(); }
   void operator()(const Recompress&) { need_server(); }
+  void operator()(const DropHistory&) { need_server(); }
   void need_server() {
     if (!caller.is_server()) denied = Denied();
   }
@@ -106,18 +139,8 @@ struct RightsCheck {
     if (write.sequence != session->last_sequence) return;
     need_use(session->ownership.last_writer);
     if (denied) return;
-    if (const auto answer = decode_result(Bytes::copy_of(session->answer))) need_answer(*answer);
-  }
-  void need_answer(const CommandResult& answer) {
-    if (const auto* put = std::get_if<PutDone>(&answer)) need_items({put->previous});
-    if (const auto* erase = std::get_if<DeleteDone>(&answer)) need_items({erase->previous});
-    const auto* done = std::get_if<TransactionDone>(&answer);
-    if (done == nullptr) return;
-    for (const OperationResult& result : done->results) {
-      if (const auto* put = std::get_if<PutResult>(&result)) need_items({put->previous});
-      if (const auto* erase = std::get_if<DeleteResult>(&result)) need_items(erase->previous);
-      if (const auto* get = std::get_if<GetResult>(&result)) need_items(get->items);
-    }
+    if (const auto answer = decode_result(Bytes::copy_of(session->answer)))
+      need_items(items_in(*answer));
   }
   // The refusal does not name the key, since that would show that it exists.
   void need_items(const std::vector<ItemRef>& items) {

@@ -85,7 +85,8 @@ bool UnseenChanges::are_threatened_by(const kv::CommandBody& command,
                                       const kv::Store& store) const {
   if (store.revision() == revision_) return false;
   if (std::holds_alternative<kv::Compact>(command) ||
-      std::holds_alternative<kv::ChangeSettings>(command))
+      std::holds_alternative<kv::ChangeSettings>(command) ||
+      std::holds_alternative<kv::DropHistory>(command))
     return true;
   const kv::Settings& limits = store.settings();
   if (limits.history_revisions == 0 || limits.history_bytes == 0) return false;

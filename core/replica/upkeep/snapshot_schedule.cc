@@ -1,21 +1,40 @@
 #include "core/replica/upkeep/snapshot_schedule.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 namespace anchor {
 namespace {
 
-// Returns whether the log has a change of the settings that is not applied yet.
-bool changes_settings_soon(const ReplicaState& replica) {
+// Returns whether the log has an entry that is not applied yet, and that may drop the history or
+// change its limits.
+bool changes_history_soon(const ReplicaState& replica) {
   const raft::Log& log = replica.raft.log();
   for (raft::Index index = replica.applied_index.next(); index <= log.last().index; ++index) {
     const auto* entry = std::get_if<raft::Command>(&log.at(index).payload);
     if (entry == nullptr) continue;
     const auto command = kv::decode_command(entry->payload);
-    if (command && std::holds_alternative<kv::ChangeSettings>(command->body)) return true;
+    if (command && (std::holds_alternative<kv::ChangeSettings>(command->body) ||
+                    std::holds_alternative<kv::DropHistory>(command->body)))
+      return true;
   }
   return false;
+}
+
+// Drops the history through a revision. Below the level of kv::DropHistory, lowering the limit
+// `usual` to `lowered` must have that effect.
+//
+// Waits for pending entries. They may already drop the history, or they may set an operator's new
+// limit, which restoring the old limit would undo.
+void drop_history(ReplicaState& replica, kv::Revision through, const kv::SettingValue& usual,
+                  std::uint64_t lowered) {
+  if (changes_history_soon(replica)) return;
+  if (replica.store.settings().has(kv::Capability::kDropHistory)) {
+    replica.propose(kv::DropHistory{through});
+  } else if (replica.propose(kv::ChangeSettings{{{usual.name, lowered}}})) {
+    replica.propose(kv::ChangeSettings{{usual}});
+  }
 }
 
 bool has_long_log(const ReplicaState& replica) {
@@ -179,29 +198,42 @@ bool SnapshotSchedule::has_shrunk(const ReplicaState& replica) const {
          replica.store.plain_snapshot_bytes() > 2 * bytes;
 }
 
-void HistoryCompaction::advance(ReplicaState& replica) {
-  const bool trims = std::exchange(trims_, false);
-  if (!replica.raft.is_leader()) limit_to_restore_.reset();
-  if (limit_to_restore_ && replica.propose(kv::ChangeSettings{{*limit_to_restore_}}))
-    limit_to_restore_.reset();
-  if (limit_to_restore_ || !replica.raft.is_leader() || !replica.serves()) return;
-  const kv::Store& store = replica.store;
-  if (history_is_in_the_way(replica)) {
-    lower_briefly(replica, {"history_bytes", store.settings().history_bytes}, 0);
-  } else if (trims && store.history().compacted() < store.compaction()) {
-    lower_briefly(replica, {"history_revisions", store.settings().history_revisions},
-                  store.revision() - store.compaction());
+// The only other change that a server proposes sets the first settings, while the history is empty.
+void HistoryCompaction::applying(const kv::Command& command, const kv::Store& store) {
+  const auto* change = std::get_if<kv::ChangeSettings>(&command.body);
+  if (change == nullptr) return;
+  forget_if_changed(store);
+  if (!command.caller.is_server() || change->values.size() != 1 || store.history().size() == 0)
+    return;
+  const auto& [name, value] = change->values.front();
+  for (const kv::Setting& setting : kv::kSettings) {
+    const std::uint64_t usual = store.settings().*setting.value;
+    if (setting.name == name && name.starts_with("history_") && value < usual)
+      lowered_ = Lowered{&setting, usual, value};
   }
 }
 
-// Waits for pending changes of the settings. They may already drop the history, or they may set an
-// operator's new limit, which restoring the old limit would undo.
-void HistoryCompaction::lower_briefly(ReplicaState& replica, kv::SettingValue usual,
-                                      std::uint64_t lowered) {
-  if (changes_settings_soon(replica) ||
-      !replica.propose(kv::ChangeSettings{{{usual.name, lowered}}}))
+void HistoryCompaction::forget_if_changed(const kv::Store& store) {
+  if (lowered_ && store.settings().*lowered_->setting->value != lowered_->value) lowered_.reset();
+}
+
+void HistoryCompaction::advance(ReplicaState& replica) {
+  const bool trims = std::exchange(trims_, false);
+  forget_if_changed(replica.store);
+  if (!replica.raft.is_leader() || !replica.serves()) return;
+  if (lowered_) {
+    if (changes_history_soon(replica)) return;
+    replica.propose(kv::ChangeSettings{{{std::string(lowered_->setting->name), lowered_->usual}}});
     return;
-  if (!replica.propose(kv::ChangeSettings{{usual}})) limit_to_restore_ = std::move(usual);
+  }
+  const kv::Store& store = replica.store;
+  if (history_is_in_the_way(replica)) {
+    drop_history(replica, store.revision(), {"history_bytes", store.settings().history_bytes}, 0);
+  } else if (trims && store.history().compacted() < store.compaction()) {
+    drop_history(replica, store.compaction(),
+                 {"history_revisions", store.settings().history_revisions},
+                 store.revision() - store.compaction());
+  }
 }
 
 }  // namespace anchor

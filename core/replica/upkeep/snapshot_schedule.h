@@ -84,21 +84,35 @@ class SnapshotSchedule {
 // Drops the history of the keys when disks or memory are nearly full, and its oldest revision for a
 // purge.
 //
-// Deleted values stay in the history, and therefore in memory and in every snapshot. To drop them,
-// the leader lowers a limit of the history (a replicated setting), and then restores it.
+// Deleted values stay in the history, and therefore in memory and in every snapshot. The leader
+// drops them with kv::DropHistory.
+//
+// Below that command's feature level, one entry lowers a limit of the history, and the next one
+// restores it. A change of leader may lose the second entry. So every server notes the first one,
+// and restores the limit if it leads.
 class HistoryCompaction {
  public:
   // See TrimAsked.
   void request_trim() { trims_ = true; }
-  // Proposes the change of the limit if it is due. Call in every step.
+  // Call before a command is applied to the store.
+  void applying(const kv::Command& command, const kv::Store& store);
+  // Call when another server's snapshot has replaced the state.
+  void installed() { lowered_.reset(); }
+  // Proposes the entries that are due. Call in every step.
   void advance(ReplicaState& replica);
 
  private:
-  void lower_briefly(ReplicaState& replica, kv::SettingValue usual, std::uint64_t lowered);
+  struct Lowered {
+    const kv::Setting* setting;
+    std::uint64_t usual;
+    std::uint64_t value;
+  };
+
+  void forget_if_changed(const kv::Store& store);
 
   bool trims_ = false;
-  // The limit that this leader must restore, after it has lowered it.
-  std::optional<kv::SettingValue> limit_to_restore_;
+  // The limit that a leader has lowered, until it changes again.
+  std::optional<Lowered> lowered_;
 };
 
 }  // namespace anchor

@@ -32,6 +32,7 @@ const Exchanges kWithoutCluster{
     {{kPost}, "/compact?revision=1", 503},
     {{kGet, kHead}, "/compression", 503},
     {{kPut}, "/compression/excluded", 503, "", R"({"excluded": []})"},
+    {{kPost}, "/compression/excluded", 503, "", R"({"add": [{"prefix": "a"}]})"},
     {{kPost}, "/compression/retire", 503},
     {{kGet, kHead}, "/status", 200},
     {{kGet}, "/events", 200},
@@ -312,6 +313,7 @@ const Exchanges kBelowFeatureLevel{
     {{kPost}, "/compact?revision=2", 409},
     {{kGet, kHead}, "/compression", 200},
     {{kPut}, "/compression/excluded", 409, "", R"({"excluded": []})"},
+    {{kPost}, "/compression/excluded", 409, "", R"({"add": [{"prefix": "a"}]})"},
     {{kPost}, "/compression/retire", 409},
     {{kPut}, "/settings", 409, "", R"({"compression": 0})"},
     {{kPost}, "/txn", 409, "", R"({"success": [{"op": "put", "key": "a", "keep_value": true}]})"},
@@ -397,6 +399,11 @@ const Exchanges kCompression{
     {{kGet}, "/backup", 200, "Anchor-Feature-Level: 6\r\n"},
     {{kGet}, "/backup/log", 200, "Anchor-Feature-Level: 6\r\n"},
     {{kGet}, "/backup/log", 409},
+    {{kPut}, "/settings", 200, "", R"({"feature_level": 8})"},
+    {{kPost}, "/compression/excluded", 200, "", R"({"remove": [{"prefix": "a"}]})"},
+    {{kPost}, "/compression/excluded", 404, "", R"({"remove": [{"prefix": "a"}]})"},
+    {{kPost}, "/compression/excluded", 400, "", "{}"},
+    {{kPost}, "/compression/excluded", 415, "Content-Type: text/plain\r\n", "{}"},
 };
 
 const Exchanges kUnconfirmedToken{
@@ -427,6 +434,7 @@ const Exchanges kWithSlowDisks{
     {{kPut}, "/settings", 504, "", "{}"},
     {{kPost}, "/compact?revision=1", 504},
     {{kPut}, "/compression/excluded", 504, "", R"({"excluded": []})"},
+    {{kPost}, "/compression/excluded", 504, "", R"({"add": [{"prefix": "a"}]})"},
     {{kPost}, "/compression/retire", 504},
     {{kPost}, "/join", 504, "", R"({"id": "n5", "address": "127.0.0.1:2"})"},
     {{kPost}, "/join", 409, "", R"({"id": "n6", "address": "127.0.0.1:3"})"},

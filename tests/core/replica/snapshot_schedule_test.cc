@@ -191,7 +191,7 @@ namespace {
 
 class HistoryRoom : public testing::Test {
  protected:
-  HistoryRoom() {
+  explicit HistoryRoom(const Replica::Options& with = options()) : servers_(3, with) {
     servers_.elect(1);
     for (int times = 0; times < 4; ++times) write(kv::Put{"a", value_, kv::Always{}});
   }
@@ -221,7 +221,18 @@ class HistoryRoom : public testing::Test {
   }
 
   const Bytes value_ = Bytes::copy_of(std::string(1000, 'v'));
-  Servers servers_{3, options()};
+  Servers servers_;
+};
+
+class HistoryDrop : public HistoryRoom {
+ protected:
+  HistoryDrop() : HistoryRoom(at_level()) {}
+
+  static Replica::Options at_level() {
+    Replica::Options with = options();
+    with.first_settings = {{"feature_level", kv::level_of(kv::Capability::kDropHistory)}};
+    return with;
+  }
 };
 
 TEST_F(HistoryRoom, IsFreedWhenNoQuorumHasDiskSpace) {
@@ -239,6 +250,47 @@ TEST_F(HistoryRoom, IsFreedWhenNoQuorumHasDiskSpace) {
   // A short history stays.
   write(kv::Delete{"a", kv::Always{}});
   EXPECT_EQ(changes(1), 1U);
+}
+
+TEST_F(HistoryDrop, TakesOneEntryThatChangesNoSetting) {
+  // At this level, only replaced values count as history.
+  write(kv::Delete{"a", kv::Always{}});
+  const raft::Index before = servers_[1].replica().applied_index();
+  fill_disks_of(2, 3);
+  EXPECT_EQ(changes(3), 0U);
+  ASSERT_EQ(servers_[1].replica().applied_index(), before.next());
+  const Bytes& entry = std::get<raft::Command>(servers_[1].written(before.next()).payload).payload;
+  EXPECT_TRUE(std::holds_alternative<kv::DropHistory>(kv::decode_command(entry).value().body));
+}
+
+TEST_F(HistoryDrop, ForPurgeEndsAtCompactedRevisionAlsoWhileClientsWrite) {
+  write(kv::Compact{kv::Revision(3)});
+  servers_[1].write("b");
+  servers_[1].step({TrimAsked{}});
+  beat();
+  EXPECT_EQ(servers_[3].store().history().compacted(), kv::Revision(3));
+}
+
+TEST_F(HistoryRoom, NewLeaderRestoresLimitThatItsPredecessorHasLowered) {
+  const kv::Settings before = servers_[1].store().settings();
+  // Only the first of the leader's two entries reaches the followers.
+  servers_[1].ask(kv::ChangeSettings{{{"history_revisions", 1}}}, 10s, Caller::server());
+  for (raft::Message& message : servers_[1].take_sent()) servers_.carry(std::move(message));
+  servers_.cut_off(1);
+  servers_.elect(2);
+  servers_.heartbeat(2);
+  EXPECT_EQ(changes(3), 1U);
+  EXPECT_EQ(servers_[3].store().settings(), before);
+}
+
+TEST_F(HistoryRoom, OperatorsLimitStaysAlsoIfLeaderOnceSetIt) {
+  fill_disks_of(2, 3);
+  write(kv::ChangeSettings{{{"history_bytes", 0}}});
+  servers_[2].restart(servers_[2].replica().applied_index());
+  servers_.cut_off(1);
+  servers_.elect(2);
+  servers_.heartbeat(2);
+  EXPECT_EQ(servers_[2].store().settings().history_bytes, 0U);
 }
 
 TEST_F(HistoryRoom, IsNotFreedIfKeysNeedMostSpace) {
