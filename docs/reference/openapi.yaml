@@ -782,6 +782,28 @@ paths:
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
+    post:
+      operationId: changeExcludedPrefixes
+      tags: [settings]
+      summary: Adds and removes excluded prefixes, and leaves the others
+      description: Needs feature level 8. Excluding further keys retires all dictionaries.
+      requestBody: {$ref: '#/components/requestBodies/PrefixChanges'}
+      responses:
+        '200': {$ref: '#/components/responses/CompressionChanged'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NoSuchPrefix'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/PrefixesRefused'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
   /compression/retire:
     post:
       operationId: retireDictionaries
@@ -2184,6 +2206,17 @@ components:
             required: [excluded]
             properties:
               excluded: {$ref: '#/components/schemas/ExcludedPrefixes'}
+    PrefixChanges:
+      description: At least one prefix, and none in both lists.
+      required: true
+      content:
+        application/json:
+          schema:
+            type: object
+            additionalProperties: false
+            properties:
+              add: {$ref: '#/components/schemas/ExcludedPrefixes'}
+              remove: {$ref: '#/components/schemas/ExcludedPrefixes'}
     BackupReport:
       description: The state of a backup.
       required: true
@@ -2832,6 +2865,15 @@ components:
       content: *error
     LevelTooLow:
       description: The cluster's feature level is too low for this request (`feature_level`).
+      content: *error
+    NoSuchPrefix:
+      description: A prefix to remove is not among the excluded ones.
+      headers: *uncached
+      content: *error
+    PrefixesRefused:
+      description: >-
+        The feature level is below 8 (`feature_level`), or there would be more than 64 prefixes
+        (`limit_reached`).
       content: *error
     AgentTooOld:
       description: The request does not announce the cluster's feature level (`agent_too_old`).
@@ -3690,6 +3732,7 @@ components:
       required:
         - enabled
         - available
+        - feature_level
         - revision
         - keys
         - compressed_values
@@ -3703,6 +3746,7 @@ components:
       properties:
         enabled: {type: boolean}
         available: {type: boolean, description: Whether the feature level is at least 6.}
+        feature_level: {$ref: '#/components/schemas/Number'}
         revision: {$ref: '#/components/schemas/Number'}
         keys: {$ref: '#/components/schemas/Number'}
         compressed_values: {$ref: '#/components/schemas/Number'}
@@ -3927,7 +3971,14 @@ components:
     Purged:
       type: object
       required:
-        [node_id, revision, compacted_revision, history_from, dictionaries, sessions, other_files]
+        - node_id
+        - revision
+        - compacted_revision
+        - history_from
+        - dictionaries
+        - sessions
+        - sessions_with_values
+        - other_files
       properties:
         node_id: {type: string}
         revision: {$ref: '#/components/schemas/Number'}
@@ -3939,6 +3990,10 @@ components:
           $ref: '#/components/schemas/Number'
         dictionaries: {$ref: '#/components/schemas/Number'}
         sessions: {$ref: '#/components/schemas/Number'}
+        sessions_with_values:
+          description: The sessions whose last answer has a value that was compacted.
+          type: array
+          items: {$ref: '#/components/schemas/Number'}
         other_files:
           description: Files and folders in or beside the data directory that were left as they are.
           type: array

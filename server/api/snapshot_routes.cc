@@ -87,6 +87,7 @@ io::HttpResponse render_purge(const PurgeRequests::Answer& answer) {
                    {"history_from", answer->history_from.value()},
                    {"dictionaries", answer->dictionaries},
                    {"sessions", answer->sessions},
+                   {"sessions_with_values", answer->sessions_with_values},
                    {"other_files", answer->other_files}});
   response.add_header("Cache-Control", "no-store");
   return response;

@@ -70,6 +70,27 @@ OtherCopies other_copies(const std::filesystem::path& directory, raft::Index pur
   return found;
 }
 
+// Returns whether the item has a value that can no longer be read at any revision.
+bool is_compacted(const kv::ItemRef& item, const kv::Store& store) {
+  if (!item || item->value_size() == 0 || item->mod_revision() > store.oldest_readable())
+    return false;
+  const kv::ItemRef oldest = store.find(item->key(), store.oldest_readable()).value();
+  return !oldest || oldest->mod_revision() != item->mod_revision();
+}
+
+std::vector<std::uint64_t> sessions_with_compacted_values(const kv::Store& store) {
+  std::vector<std::uint64_t> found;
+  for (auto at = store.sessions().table().tree().begin(); at.valid(); at.next()) {
+    const auto session = kv::Sessions::session_of(*at.item());
+    if (!session || session->last_sequence == 0) continue;
+    const auto answer = kv::decode_result(Bytes::copy_of(session->answer));
+    const auto compacted = [&](const kv::ItemRef& item) { return is_compacted(item, store); };
+    if (answer && std::ranges::any_of(kv::items_in(*answer), compacted))
+      found.push_back(session->id.value());
+  }
+  return found;
+}
+
 }  // namespace
 
 void PurgeRequests::take(Answered answered) {
@@ -93,7 +114,7 @@ void PurgeRequests::begin(Arrived request) {
   // In this time, a backup agent fetches the last entries. Otherwise its log would have a gap.
   constexpr Duration kUntilCut = 1s;
   waiting_.push_back({node_.replica().applied_index(), boottime_now() + kUntilCut, std::move(rest),
-                      std::move(request.answered)});
+                      std::move(request.answered), std::make_shared<const kv::Store>(store)});
   node_.snapshots().drop_received();
 }
 
@@ -103,6 +124,9 @@ void PurgeRequests::tick() {
   if (!node_.serves()) return refuse_all(state_distrusted());
   if (node_.files().are_missing())
     return refuse_all(not_purged("files of this server have vanished"));
+  for (Waiting& each : waiting_) {
+    if (each.unsearched) return search_sessions(each);
+  }
   const raft::State& state = node_.raft().state();
   const raft::Index index = waiting_.front().index;
   if (boottime_now() < waiting_.front().due) return;
@@ -121,6 +145,19 @@ void PurgeRequests::tick() {
   });
 }
 
+void PurgeRequests::search_sessions(Waiting& request) {
+  auto found = std::make_shared<std::vector<std::uint64_t>>();
+  lane_.run(
+      [found, store = request.unsearched] { *found = sessions_with_compacted_values(*store); },
+      [this, found, store = request.unsearched] {
+        // The request may have been refused meanwhile.
+        const auto waiting = std::ranges::find(waiting_, store, &Waiting::unsearched);
+        if (waiting == waiting_.end()) return;
+        waiting->rest.sessions_with_values = std::move(*found);
+        waiting->unsearched.reset();
+      });
+}
+
 void PurgeRequests::wait_for_followers() {
   constexpr Duration kPatience = 30s;
   if (!held_since_) held_since_ = boottime_now();
@@ -136,7 +173,8 @@ void PurgeRequests::list_files(raft::Index purged) {
       },
       [this, found, purged] {
         if (!*found) return refuse_all(not_purged(found->error().message));
-        while (**found && !waiting_.empty() && waiting_.front().index <= purged) {
+        while (**found && !waiting_.empty() && waiting_.front().index <= purged &&
+               !waiting_.front().unsearched) {
           Waiting done = std::move(waiting_.front());
           waiting_.erase(waiting_.begin());
           done.rest.other_files = ***found;

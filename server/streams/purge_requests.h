@@ -2,11 +2,14 @@
 
 #include <uv.h>
 
+#include <cstdint>
 #include <expected>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "core/kv/store/store.h"
 #include "io/loop/work_lane.h"
 #include "server/node/node.h"
 #include "server/requests/api_errors.h"
@@ -25,6 +28,8 @@ class PurgeRequests {
     kv::Revision history_from;
     std::uint64_t dictionaries = 0;
     std::uint64_t sessions = 0;
+    // Those whose last answer has a value that neither a key nor the history has.
+    std::vector<std::uint64_t> sessions_with_values{};
     std::vector<std::string> other_files{};  // in the data directory, and beside it
   };
   using Answer = std::expected<Rest, ApiError>;
@@ -53,9 +58,12 @@ class PurgeRequests {
     Instant due;
     Rest rest;
     Answered answered;
+    // The state at `index`, until its sessions are searched.
+    std::shared_ptr<const kv::Store> unsearched;
   };
 
   void begin(Arrived request);
+  void search_sessions(Waiting& request);
   void wait_for_followers();
   void list_files(raft::Index purged);
   void refuse_all(const ApiError& error);

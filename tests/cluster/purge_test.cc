@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <cstdint>
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -7,6 +8,7 @@
 
 #include "tests/cli/run_cli.h"
 #include "tests/cluster/harness/file_damage.h"
+#include "tests/cluster/harness/saved_state.h"
 #include "tests/cluster/harness/test_cluster.h"
 #include "tests/cluster/harness/test_users.h"
 #include "tests/core/base/sample_values.h"
@@ -93,6 +95,51 @@ TEST_F(Purge, NamesEtcdsFolderOnlyWhileItHasData) {
   EXPECT_TRUE(purge().out.contains(folder));
   fs::resize_file(folder + "/wal/0.wal", 0);
   EXPECT_FALSE(purge().out.contains(folder));
+}
+
+TEST_F(Purge, FailsWhileLastAnswerOfSessionHasCompactedValue) {
+  leak();
+  expect_ok(cluster_[0].client(), "PUT /kv/secret", kSecret);
+  for (const std::string key : {"kept", "secret"}) {
+    const std::string id = expect_ok(cluster_[0].client(), "POST /session").at("id").dump();
+    const std::string body = R"({"success": [{"op": "get", "key": ")" + key + "\"}]}";
+    const std::string headers =
+        "Content-Type: application/json\r\nAnchor-Session: " + id + "\r\nAnchor-Sequence: 1\r\n";
+    ASSERT_EQ(
+        cluster_[0].client().request(io::HttpMethod::kPost, "/txn", {headers, body}).value().status,
+        200);
+  }
+  expect_ok(cluster_[0].client(), "DELETE /kv/secret");
+  const cli::CliResult refused = purge({"--compact"});
+  EXPECT_EQ(refused.code, cli::ExitCode::kFailed);
+  EXPECT_TRUE(refused.error.contains("anchorctl session close 2")) << refused.error;
+  expect_ok(cluster_[0].client(), "DELETE /session/2");
+  EXPECT_EQ(purge().code, cli::ExitCode::kOk);
+  EXPECT_EQ(files_with_secret(cluster_[0]), "");
+}
+
+TEST(PurgeOfDictionaries, ReplacesThemOnlyIfHistoryMayGo) {
+  constexpr std::uint64_t kKeys = 120;
+  Cluster cluster(1);
+  ASSERT_TRUE(cluster.start());
+  Node& node = cluster[0];
+  for (std::uint64_t i = 0; i < kKeys; ++i) {
+    const bool leaks = i % 3 == 0;
+    expect_ok(node.client(), (leaks ? "PUT /kv/db/" : "PUT /kv/other/") + std::to_string(i),
+              json_value(10'000, i) + (leaks ? kSecret : ""));
+  }
+  ASSERT_TRUE(compression_becomes(node, [&](const auto& state) { return state.items() == kKeys; }));
+  ASSERT_TRUE(saved_state(node).value().compression().current()->bytes().text().contains(kSecret));
+  expect_ok(node.client(), "DELETE /kv/?prefix=db/");
+  const cli::CliResult refused = cli::run_cli({"purge", "--endpoints", node.http_address()});
+  EXPECT_EQ(refused.code, cli::ExitCode::kFailed);
+  EXPECT_TRUE(refused.error.contains("purge --compact")) << refused.error;
+  EXPECT_EQ(node.get("/kv/db/0?revision=2").value().status, 200);
+  const cli::CliResult purged =
+      cli::run_cli({"purge", "--compact", "--endpoints", node.http_address()});
+  EXPECT_EQ(purged.code, cli::ExitCode::kOk) << purged.error;
+  EXPECT_EQ(files_with_secret(node), "");
+  EXPECT_TRUE(node.get("/kv/other/1").value().body == json_value(10'000, 1));
 }
 
 TEST(Shrinking, DefragmentReturnsSpaceOfDeletedValues) {

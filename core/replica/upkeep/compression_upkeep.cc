@@ -54,6 +54,13 @@ kv::Command without_outdated_values(kv::Command command, const kv::Store& store)
   return command;
 }
 
+// The store would refuse a dictionary that was trained before all were retired. Its strings must
+// not enter the log either.
+bool is_retired_dictionary(const kv::Command& command, const kv::Store& store) {
+  const auto* add = std::get_if<kv::AddDictionary>(&command.body);
+  return add != nullptr && store.compression().is_retired(add->number);
+}
+
 }  // namespace
 
 void CompressionUpkeep::begin(const ReplicaState& replica) {
@@ -145,8 +152,8 @@ void CompressionUpkeep::job_done(ReplicaState& replica, const CompressionJobDone
   const std::optional<Task> task = std::exchange(running_, std::nullopt);
   if (!leading_ || !std::exchange(leading_->awaits_job, false)) return;
   leading_->pause_ends = replica.now + replica.options.compression_pause;
-  const bool proposed =
-      !done.command || propose(replica, without_outdated_values(*done.command, replica.store));
+  const bool proposed = !done.command || is_retired_dictionary(*done.command, replica.store) ||
+                        propose(replica, without_outdated_values(*done.command, replica.store));
   if (task == Task::kRecompress && proposed) leading_->pass_from = done.next;
   if (task == Task::kTrain && !proposed) leading_->training_due = 0;
 }

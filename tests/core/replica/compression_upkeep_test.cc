@@ -113,6 +113,17 @@ TEST_F(CompressingReplicas, RetiredDictionaryIsReplacedAndDroppedAfterGracePerio
   EXPECT_EQ(compression().items(), 10U);
 }
 
+TEST_F(CompressingReplicas, DictionaryThatWasRetiredDuringItsTrainingStaysOutOfLog) {
+  write(10);
+  const CompressionJob job = leader().take_compression_job().value();
+  apply(kv::ChangeCompression{.retires_dictionaries = true});
+  const raft::Index last = leader().replica().raft().log().last().index;
+  leader().step({result_of(job)});
+  EXPECT_EQ(leader().replica().raft().log().last().index, last);
+  run_for(2s);
+  EXPECT_EQ(compression().items(), 10U);
+}
+
 TEST_F(CompressingReplicas, SwitchingOffExpandsAllValuesAlsoOfLateWrites) {
   compress_ten_values();
   const kv::SharedDictionary first = compression().current();
