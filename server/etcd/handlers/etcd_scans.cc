@@ -6,60 +6,37 @@
 #include "io/etcd/etcd_rights.h"
 #include "io/etcd/etcd_snapshot.h"
 #include "server/etcd/handlers/etcd_handlers.h"
+#include "server/etcd/messages/etcd_ranges.h"
 #include "server/options/version.h"
 
 namespace anchor::etcd {
 namespace {
 
-// Sends the keys of a view in parts. The last has the header, `more` and `count`.
+// Sends the keys of a view in parts.
 class RangeStream final : public Stream {
  public:
-  RangeStream(Streams& streams, const Call& call, pb::RangeRequest asked, const RangeRead& found)
+  RangeStream(Streams& streams, const Call& call, const pb::RangeRequest& asked,
+              const RangeRead& found)
       : Stream(streams, call, false),
-        asked_(std::move(asked)),
         view_(std::make_shared<const kv::RangeView>(found.view)),
-        reader_(*view_, asked_.sort_order() == pb::RangeRequest::DESCEND),
-        header_(calls_.header_for(found)),
-        left_(asked_.limit() > 0 ? asked_.limit() : INT64_MAX) {}
+        parts_(*view_, asked, calls_.header_for(found)) {}
   ~RangeStream() override { calls_.release(call_.caller.sender, std::move(view_)); }
 
  private:
   std::optional<StreamResponse> next_response() override {
     constexpr std::size_t kBytesPerPart = 256 << 10;
-    // Also bounds the items that a filter skips in one part.
-    constexpr std::size_t kCostPerItem = 64;
-    if (finished_) return std::nullopt;
+    if (done()) return std::nullopt;
     pb::RangeStreamResponse part;
-    pb::RangeResponse& to = *part.mutable_range_response();
-    std::size_t bytes = kCostPerItem;
-    while (bytes < kBytesPerPart && reader_.peek() && !asked_.count_only() && !to.more()) {
-      const kv::Item& item = *reader_.next();
-      bytes += kCostPerItem;
-      if (!passes_filters(asked_, item)) continue;
-      to.set_more(left_-- == 0);
-      if (to.more()) break;
-      set_key_value(*to.add_kvs(), item,
-                    asked_.keys_only() ? ValuePart::kNothing : ValuePart::kAll);
-      bytes += item.key().size() + to.kvs().rbegin()->value().size();
-    }
-    finished_ = to.more() || !reader_.peek() || asked_.count_only();
-    if (finished_) {
-      *to.mutable_header() = header_;
-      to.set_count(static_cast<std::int64_t>(view_->count()));
-    }
+    const std::size_t bytes = parts_.fill(*part.mutable_range_response(), kBytesPerPart);
     StreamResponse response = response_of(std::move(part));
     response.size_bytes = bytes;
     return response;
   }
-  bool done() const override { return finished_; }
+  bool done() const override { return parts_.finished(); }
   bool holds_view() const override { return true; }
 
-  const pb::RangeRequest asked_;
   std::shared_ptr<const kv::RangeView> view_;
-  kv::RangeView::Reader reader_;
-  const pb::ResponseHeader header_;
-  std::int64_t left_;
-  bool finished_ = false;
+  RangeParts parts_;
 };
 
 // Recomputes each item's hash, so that damaged memory changes the result.

@@ -160,10 +160,6 @@ bool takes_adjacent_keys(const Range& request) {
   return request.sort_target() == Range::KEY && RevisionFilter::of(request) == RevisionFilter();
 }
 
-bool passes_filters(const Range& request, const kv::Item& item) {
-  return RevisionFilter::of(request).passes(item);
-}
-
 std::size_t examined_keys_of(const Range& request) {
   if (request.count_only()) return 0;
   return takes_adjacent_keys(request) ? limit_of(request) : SIZE_MAX;
@@ -206,6 +202,38 @@ bool add_range(Encoder& encoder, const Range& request, const kv::RangeView& view
   }
   encoder.add(rest);
   return true;
+}
+
+RangeParts::RangeParts(const kv::RangeView& view, const Range& request, pb::ResponseHeader header)
+    : view_(view),
+      request_(request),
+      header_(std::move(header)),
+      reader_(view, request.sort_order() == Range::DESCEND),
+      left_(limit_of(request)) {}
+
+std::size_t RangeParts::fill(pb::RangeResponse& part, std::size_t size_bytes) {
+  // Also bounds the items that a filter skips in one part.
+  constexpr std::size_t kCostPerItem = 64;
+  const RevisionFilter filter = RevisionFilter::of(request_);
+  std::size_t bytes = 0;
+  while (bytes < size_bytes && !finished_) {
+    const kv::Item* next = request_.count_only() || !reader_.peek() ? nullptr : &*reader_.next();
+    bytes += kCostPerItem;
+    if (next != nullptr && !filter.passes(*next)) continue;
+    if (const kv::Item* item = std::exchange(held_, next)) {
+      pb::KeyValue& added = *part.add_kvs();
+      set_key_value(added, *item, request_.keys_only() ? ValuePart::kNothing : ValuePart::kAll);
+      bytes += added.key().size() + added.value().size();
+      --left_;
+    }
+    finished_ = next == nullptr || left_ == 0;
+  }
+  if (finished_) {
+    *part.mutable_header() = header_;
+    part.set_more(held_ != nullptr);
+    part.set_count(static_cast<std::int64_t>(view_.count()));
+  }
+  return bytes;
 }
 
 }  // namespace anchor::etcd

@@ -19,9 +19,6 @@ std::optional<Status> check_range(const pb::RangeRequest& request);
 // Returns whether the answer is the beginning or the end of the range, in the order of the keys.
 bool takes_adjacent_keys(const pb::RangeRequest& request);
 
-// Returns whether the item is within the request's bounds on revisions.
-bool passes_filters(const pb::RangeRequest& request, const kv::Item& item);
-
 // Returns how many keys the answer examines at most.
 std::size_t examined_keys_of(const pb::RangeRequest& request);
 
@@ -53,5 +50,28 @@ Elements elements_of(const kv::RangeView& view);
 // and `sorted` must outlive the response. Returns false if there is no room for another sorted one.
 bool add_range(Encoder& encoder, const pb::RangeRequest& request, const kv::RangeView& view,
                std::size_t count, SortedCount& sorted);
+
+// Divides the answer to a RangeStream into parts. The part with the last key also has the header,
+// `more` and `count`, as in etcd: Kubernetes stops reading as soon as its page is full.
+class RangeParts {
+ public:
+  // Requires: the view outlives this object, and the request sorts by key.
+  RangeParts(const kv::RangeView& view, const pb::RangeRequest& request, pb::ResponseHeader header);
+
+  // Fills an empty part with about `size_bytes`, and returns its size. Keys that a filter skips
+  // count too, so a part may have no keys. Requires: !finished().
+  std::size_t fill(pb::RangeResponse& part, std::size_t size_bytes);
+  bool finished() const { return finished_; }
+
+ private:
+  const kv::RangeView& view_;
+  const pb::RangeRequest request_;
+  const pb::ResponseHeader header_;
+  kv::RangeView::Reader reader_;
+  std::size_t left_;  // keys until the limit
+  // The next key to send. It waits until it is known whether another key follows.
+  const kv::Item* held_ = nullptr;
+  bool finished_ = false;
+};
 
 }  // namespace anchor::etcd
