@@ -22,9 +22,9 @@ TEST(RouteRights, EveryRouteHasOneAndFewAreOpen) {
   }
   EXPECT_EQ(open, (std::set<std::string_view>{
                       "/console", "/console/{file}", "/health", "/livez", "/readyz", "/version",
-                      "/health (etcd)", "other (etcd)", "/etcdserverpb.Cluster/MemberList",
-                      "/etcdserverpb.Auth/AuthStatus", "/grpc.health.v1.Health/Check",
-                      "/grpc.health.v1.Health/Watch", "/metrics (etcd)", "other (metrics)"}));
+                      "/health (etcd)", "other (etcd)", "/etcdserverpb.Auth/AuthStatus",
+                      "/grpc.health.v1.Health/Check", "/grpc.health.v1.Health/Watch",
+                      "/metrics (etcd)", "other (metrics)"}));
 }
 
 // A test over real servers checks the rights of every operation in that document.

@@ -173,7 +173,7 @@ TEST(EtcdRoutes, GatewayNeedsSameRightsAsGrpc) {
 TEST(EtcdRoutes, RefuseLargeRequestThatNeedsNoCredentials) {
   const server::ParsedRequest parsed =
       server::parse_request({.method = io::HttpMethod::kPost,
-                             .target = "/v3/cluster/member/list",
+                             .target = "/v3/auth/status",
                              .body = Bytes::copy_of(std::string(10'000, ' '))});
   EXPECT_EQ(std::get<io::HttpResponse>(parsed).status, 400);
 }

@@ -223,6 +223,7 @@ void member_change(Calls& calls, const Call& call, const Request& request) {
 void move_leader(Calls& calls, const Call& call, const Request& request) {
   pb::MoveLeaderRequest asked;
   if (!calls.take_message(call, request, asked)) return;
+  if (!calls.node().raft().is_leader()) return calls.fail(call, unmet("not leader").error());
   change_members(calls, call, [id = asked.targetid()](const raft::Configuration& all) -> Chosen {
     const raft::Member* member = member_with(all, id);
     if (member == nullptr || !all.is_voter(member->id)) return unmet("bad leader transferee");

@@ -64,8 +64,7 @@ constexpr auto kRows = std::to_array<MethodRow>({
      kNoAudit, kUnary, by<lease_time_to_live>, takes<pb::LeaseTimeToLiveRequest>},
     {kLeaseLeases, "/etcdserverpb.Lease/LeaseLeases", "/v3/lease/leases", kUser, kNoAudit, kUnary,
      by<lease_leases>},
-    // Patroni asks for the members before it logs in.
-    {kMemberList, "/etcdserverpb.Cluster/MemberList", "/v3/cluster/member/list", kAnyone, kNoAudit,
+    {kMemberList, "/etcdserverpb.Cluster/MemberList", "/v3/cluster/member/list", kUser, kNoAudit,
      kUnary, by<member_list>, takes<pb::MemberListRequest>},
     {kMemberAdd, "/etcdserverpb.Cluster/MemberAdd", "/v3/cluster/member/add", kOperate,
      kAuditsFields, kUnary, by<member_add>, takes<pb::MemberAddRequest>},

@@ -225,6 +225,7 @@ func TestAccessEachRequestNeedsItsRight(t *testing.T) {
 		{&pb.LeaseTimeToLiveRequest{ID: lease, Keys: true}, owner, []client{reader}},
 		{&pb.LeaseRevokeRequest{ID: lease}, owner, []client{writer}},
 		{&pb.LeaseLeasesRequest{}, guest, nil},
+		{&pb.MemberListRequest{}, guest, nil},
 		{&pb.StatusRequest{}, guest, nil},
 		{&pb.AlarmRequest{}, guest, nil},
 	} {
@@ -237,12 +238,6 @@ func TestAccessEachRequestNeedsItsRight(t *testing.T) {
 	}
 	equal(t, "leases of a user without any",
 		reader.must(&pb.LeaseLeasesRequest{}).(*pb.LeaseLeasesResponse).Leases, "[]")
-}
-
-// Patroni lists the members before it logs in.
-func TestAccessMemberListNeedsNoCredentials(t *testing.T) {
-	list := dialTLS(t, 1).must(&pb.MemberListRequest{}).(*pb.MemberListResponse)
-	equal(t, "members", len(list.Members), 3)
 }
 
 func TestAccessAuthStatusNeedsNoCredentials(t *testing.T) {

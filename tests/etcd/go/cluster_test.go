@@ -34,6 +34,14 @@ func TestClusterMembersAreReachableAtTheirURLs(t *testing.T) {
 	check(t, err)
 }
 
+func TestClusterFollowerRefusesToMoveLeader(t *testing.T) {
+	all := dialAll(t)
+	for _, target := range all {
+		request := &pb.MoveLeaderRequest{TargetID: target.status().Header.MemberId}
+		all[1].expect(request, rpctypes.ErrGRPCNotLeader)
+	}
+}
+
 func TestClusterStatusAndHeadersDescribeServer(t *testing.T) {
 	all, key := dialAll(t), t.Name()
 	leader := all[0].status().Header.MemberId

@@ -150,7 +150,11 @@ func (d *differential) compareExtremeAdministration() {
 		for _, kind := range []reflect.Kind{reflect.Int64, reflect.Uint64} {
 			for _, changed := range variations(request, kind, extremes...) {
 				_, want := d.etcd.call(changed)
-				d.anchor[1].expect(changed, want)
+				server := d.anchor[1]
+				if _, needsLeader := changed.(*pb.MoveLeaderRequest); needsLeader {
+					server = dialAll(d.t)[0]
+				}
+				server.expect(changed, want)
 			}
 		}
 	}
