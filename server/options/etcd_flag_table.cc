@@ -4,6 +4,7 @@
 
 #include "server/options/etcd_flags.h"
 
+#include "server/options/etcd_values.h"
 #include "server/options/help.h"
 
 namespace anchor::server {
@@ -94,8 +95,6 @@ constexpr auto kEtcdFlags = std::to_array<EtcdFlag>({
     {"compact-hash-check-enabled", kIgnored, kEtcdSwitch},
     {"compact-hash-check-time", kIgnored},
     {"downgrade-check-time", kIgnored},
-    {"enable-lease-checkpoint", kIgnored, kEtcdSwitch},
-    {"enable-lease-checkpoint-persist", kIgnored, kEtcdSwitch},
     {"initial-cluster-token", kIgnored},
     {"initial-election-tick-advance", kIgnored, kEtcdSwitch},
     {"pre-vote", kIgnored, kEtcdSwitch},
@@ -159,6 +158,8 @@ constexpr auto kEtcdFlags = std::to_array<EtcdFlag>({
      "use --initial-cluster, or anchor's own --peers with an SRV name"},
     {"proxy", kRefused, false, "anchor is no proxy", "off"},
     {"enable-v2", kRefused, kEtcdSwitch, "anchor serves only etcd's v3 API", "false"},
+    {"enable-lease-checkpoint", kRefused, kEtcdSwitch, kWithoutLeaseCheckpoints, "false"},
+    {"enable-lease-checkpoint-persist", kRefused, kEtcdSwitch, kWithoutLeaseCheckpoints, "false"},
     {"enable-v2v3", kRefused, false, "anchor serves only etcd's v3 API"},
 });
 

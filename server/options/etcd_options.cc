@@ -1,7 +1,6 @@
 #include "server/options/etcd_options.h"
 
 #include <algorithm>
-#include <array>
 #include <filesystem>
 #include <map>
 #include <ranges>
@@ -79,26 +78,10 @@ class FlagTranslator {
     return {};
   }
 
-  // A gate that a later etcd adds might concern security.
   Result<void> check_gates() {
-    constexpr std::array<std::string_view, 11> kTuning{"InitialCorruptCheck",
-                                                       "CompactHashCheck",
-                                                       "StopGRPCServiceOnDefrag",
-                                                       "LeaseCheckpoint",
-                                                       "LeaseCheckpointPersist",
-                                                       "TxnModeWriteWithSharedBuffer",
-                                                       "SetMemberLocalAddr",
-                                                       "FastLeaseKeepAlive",
-                                                       "PriorityRequest",
-                                                       "AllAlpha",
-                                                       "AllBeta"};
     const EtcdValue gates = get("feature-gates");
-    for (const auto part : std::views::split(gates.text, ',')) {
-      const std::string_view gate = trimmed(std::string_view(part));
-      if (!gate.empty() &&
-          std::ranges::count(kTuning, trimmed(gate.substr(0, gate.find('=')))) == 0)
-        return wrong(gates, "anchor does not know the gate " + in_quotes(gate));
-    }
+    if (const Result<void> checked = check_etcd_gates(gates.text); !checked)
+      return wrong(gates, checked.error().message);
     if (!gates.text.empty()) append_item(ignored_, "--feature-gates", ", ");
     return {};
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <ranges>
 
@@ -25,6 +26,39 @@ Result<EtcdTokens> parse_etcd_tokens(std::string_view text) {
   return failure(
       "without priv-key, etcd only verifies the JWTs of another program, which anchor cannot do; "
       "let the clients log in with passwords or certificates");
+}
+
+Result<void> check_etcd_gates(std::string_view text) {
+  // A gate that a later etcd adds might concern security.
+  constexpr std::array<std::string_view, 11> kKnown{"InitialCorruptCheck",
+                                                    "CompactHashCheck",
+                                                    "StopGRPCServiceOnDefrag",
+                                                    "LeaseCheckpoint",
+                                                    "LeaseCheckpointPersist",
+                                                    "TxnModeWriteWithSharedBuffer",
+                                                    "SetMemberLocalAddr",
+                                                    "FastLeaseKeepAlive",
+                                                    "PriorityRequest",
+                                                    "AllAlpha",
+                                                    "AllBeta"};
+  std::map<std::string_view, bool> is_on;
+  for (const auto part : std::views::split(text, ',')) {
+    const std::string_view gate = trimmed(std::string_view(part));
+    if (gate.empty()) continue;
+    const std::string_view name = trimmed(gate.substr(0, gate.find('=')));
+    if (std::ranges::count(kKnown, name) == 0)
+      return failure("anchor does not know the gate " + in_quotes(gate));
+    const std::string value = lower_case(trimmed(gate.substr(gate.find('=') + 1)));
+    is_on[name] = value != "false" && value != "f" && value != "0";
+  }
+  const std::string advice(kWithoutLeaseCheckpoints);
+  if (is_on["AllAlpha"] && !is_on.contains("LeaseCheckpoint"))
+    return failure("AllAlpha includes LeaseCheckpoint, for which anchor has no counterpart; " +
+                   advice);
+  if (is_on["LeaseCheckpoint"] || is_on["LeaseCheckpointPersist"])
+    return failure("anchor has no counterpart of LeaseCheckpoint and LeaseCheckpointPersist; " +
+                   advice);
+  return {};
 }
 
 std::string files_in_log_outputs(std::string_view outputs) {

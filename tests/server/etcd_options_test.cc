@@ -103,6 +103,18 @@ TEST(EtcdOptions, TuningGetsOneNote) {
       options.notes[0].ends_with("--initial-corrupt-check, --snapshot-count, --feature-gates"));
 }
 
+TEST(EtcdOptions, LeaseCheckpointsAreRefusedUnlessTheyAreOff) {
+  for (const char* flag :
+       {"--experimental-enable-lease-checkpoint", "--experimental-enable-lease-checkpoint-persist",
+        "--feature-gates=InitialCorruptCheck=false, LeaseCheckpoint=true",
+        "--feature-gates=LeaseCheckpointPersist=1", "--feature-gates=AllAlpha=true"})
+    EXPECT_TRUE(refusal({flag}).contains("restarts the full TTL")) << flag;
+  for (const char* flag :
+       {"--experimental-enable-lease-checkpoint=false", "--feature-gates=LeaseCheckpoint=False",
+        "--feature-gates=AllAlpha=true,LeaseCheckpoint=false", "--feature-gates=AllBeta=true"})
+    EXPECT_TRUE(parse({flag})) << flag;
+}
+
 TEST(EtcdOptions, WhatChangesSecurityOrMeaningIsRefused) {
   for (const char* flag :
        {"--wal-dir=a", "--auth-token=jwt", "--enable-v2", "--feature-gates=New=true",
