@@ -299,7 +299,7 @@ std::string own_command(const GlobalOptions& options) {
 }
 
 Result<io::TlsContext> load_tls(const Security& security) {
-  const auto authorities = io::read_pem_file(security.ca_file);
+  const auto authorities = io::read_authorities(security.ca_file);
   const auto certificate = io::read_pem_file(security.certificate_file);
   const auto key = io::read_pem_file(security.key_file);
   for (const auto* file : {&authorities, &certificate, &key}) {

@@ -6,9 +6,12 @@
 #include <ctime>
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 #include <string_view>
+#include <vector>
 
 #include "core/base/text.h"
+#include "io/net/authority_directory.h"
 #include "io/net/system_authorities.h"
 
 namespace anchor::cli {
@@ -50,8 +53,14 @@ bool is_expired_intermediate(std::string_view der, std::string_view now) {
 }
 
 std::string filter_authorities(const std::string& path, std::time_t time) {
-  // Reading a pipe would leave nothing for libcurl.
-  if (std::error_code error; !std::filesystem::is_regular_file(path, error)) return "";
+  const auto in_directory = io::authority_files_in(path);
+  std::stringstream lines;
+  for (const std::string& each : in_directory.value_or(std::vector{path})) {
+    // Reading a pipe would leave nothing for libcurl.
+    if (std::error_code error; !std::filesystem::is_regular_file(each, error)) continue;
+    std::ifstream file(each);
+    for (std::string line; std::getline(file, line);) lines << line << '\n';
+  }
   std::tm parts{};
   std::string now(16, ' ');
   now.resize(std::strftime(now.data(), now.size(), "%Y%m%d%H%M%SZ", ::gmtime_r(&time, &parts)));
@@ -59,8 +68,7 @@ std::string filter_authorities(const std::string& path, std::time_t time) {
   std::string block;
   std::string digits;
   bool any_expired = false;
-  std::ifstream file(path);
-  for (std::string line; std::getline(file, line);) {
+  for (std::string line; std::getline(lines, line);) {
     if (line.contains("-----BEGIN ")) {
       block.clear();
       digits.clear();
@@ -72,7 +80,7 @@ std::string filter_authorities(const std::string& path, std::time_t time) {
     if (!expired) kept += block;
     any_expired = any_expired || expired;
   }
-  return any_expired ? kept : "";
+  return any_expired || in_directory ? kept : "";
 }
 
 }  // namespace

@@ -4,9 +4,10 @@
 
 namespace anchor::cli {
 
-// Returns the certificates of a PEM file except the intermediate CAs that have expired, which
-// OpenSSL would prefer to the renewed ones that a server presents. Returns an empty text if the
-// file can be used as it is, or has nothing else. The result may be a second old.
+// Returns the certificates of a PEM file, or of a directory with such files, except the
+// intermediate CAs that have expired. OpenSSL would prefer those to the renewed ones that a server
+// presents. Returns an empty text if libcurl can use the file as it is, or if nothing else is left.
+// The result may be a second old.
 std::string without_expired_intermediates(const std::string& path);
 
 // Returns `named` unless it is empty. Then returns the file with this system's CAs if libcurl was

@@ -5,8 +5,11 @@
 #include <algorithm>
 #include <cctype>
 #include <ctime>
+#include <set>
+#include <utility>
 
 #include "core/base/text.h"
+#include "io/net/authority_directory.h"
 #include "io/net/socket_address.h"
 #include "io/storage/file.h"
 #include "io/tls/openssl_support.h"
@@ -233,6 +236,22 @@ Result<PemFile> read_pem_file(const std::string& path) {
   if (!text) return std::unexpected(text.error());
   if (text->empty()) return failure(path + " is empty");
   return PemFile{path, *text};
+}
+
+Result<PemFile> read_authorities(const std::string& path) {
+  const auto files = authority_files_in(path);
+  if (!files) return read_pem_file(path);
+  if (files->empty())
+    return failure("the directory " + path + " has no CA: add a file named *.crt or *.pem");
+  std::set<std::string> texts;  // copies of a CA would repeat its warnings
+  for (const std::string& each : *files) {
+    Result<PemFile> file = read_pem_file(each);
+    if (!file) return file;
+    texts.insert(std::move(file->text));
+  }
+  PemFile joined{.path = path};
+  for (const std::string& text : texts) joined.text.append(text).append("\n");
+  return joined;
 }
 
 Result<std::vector<Certificate>> certificates_in(const PemFile& file) {

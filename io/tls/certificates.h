@@ -20,6 +20,8 @@ struct PemFile {
 
 // Reads a regular file of at most 1 MiB. An empty path gives an empty result.
 Result<PemFile> read_pem_file(const std::string& path);
+// Reads such a file with CAs, or joins the files of a directory (io/net/authority_directory.h).
+Result<PemFile> read_authorities(const std::string& path);
 
 // The parts of an X.509 certificate that anchor uses.
 struct Certificate {

@@ -258,8 +258,11 @@ std::vector<monitor::Warning> CertificateFiles::warnings() const {
 void CertificateFiles::collect(Metrics& metrics) const {
   const auto samples = metrics.gauge("certificate_expiry_timestamp_seconds",
                                      "Unix time at which each certificate in use expires");
-  std::vector<Metrics::Labels> added;  // a file may list a certificate twice
-  for (const auto& [file, path, certificate] : loaded_.certificates) {
+  // Certificates of different issuers can have the same labels. The first to expire counts.
+  std::vector<Listed> listed = loaded_.certificates;
+  std::ranges::stable_sort(listed, {}, [](const Listed& each) { return each.certificate.expires; });
+  std::vector<Metrics::Labels> added;
+  for (const auto& [file, path, certificate] : listed) {
     const Metrics::Labels labels{
         {"file", file}, {"name", certificate.common_name}, {"serial", certificate.serial}};
     if (std::ranges::count(added, labels) > 0) continue;

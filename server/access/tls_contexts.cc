@@ -11,11 +11,17 @@ namespace {
 
 using TlsExpects = io::TlsContext::Expects;
 
-Result<void> read_all(std::initializer_list<std::pair<io::PemFile*, const std::string*>> files) {
-  for (const auto& [file, path] : files) {
-    Result<io::PemFile> read = io::read_pem_file(*path);
+struct WantedFile {
+  io::PemFile* file;
+  const std::string* path;
+  Result<io::PemFile> (*read)(const std::string&) = io::read_pem_file;
+};
+
+Result<void> read_all(std::initializer_list<WantedFile> files) {
+  for (const WantedFile& wanted : files) {
+    Result<io::PemFile> read = wanted.read(*wanted.path);
     if (!read) return std::unexpected(read.error());
-    *file = *std::move(read);
+    *wanted.file = *std::move(read);
   }
   return {};
 }
@@ -108,8 +114,8 @@ Result<ClientTlsFiles> read_client_files(const TlsOptions& options) {
   ClientTlsFiles files;
   const Result<void> read = read_all({{&files.own.certificate, &options.cert},
                                       {&files.own.key, &options.key},
-                                      {&files.ca, &options.ca},
-                                      {&files.client_ca, &options.client_ca},
+                                      {&files.ca, &options.ca, io::read_authorities},
+                                      {&files.client_ca, &options.client_ca, io::read_authorities},
                                       {&files.crl, &options.client_crl}});
   if (!read) return std::unexpected(read.error());
   return files;
@@ -137,7 +143,7 @@ Result<PeerTlsFiles> read_peer_files(const TlsOptions& options) {
                                       {&files.own.key, &options.peer_key},
                                       {&files.for_dialling.certificate, &options.peer_client_cert},
                                       {&files.for_dialling.key, &options.peer_client_key},
-                                      {&files.ca, &options.peer_ca},
+                                      {&files.ca, &options.peer_ca, io::read_authorities},
                                       {&files.crl, &options.peer_crl}});
   if (!read) return std::unexpected(read.error());
   return files;

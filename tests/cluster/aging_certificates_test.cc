@@ -154,6 +154,40 @@ TEST_F(AgingTls, ExpiredIntermediateBesideItsRootIsPassedOver) {
   expect_no_start(kUntrusted);
 }
 
+TEST_F(AgingTls, AuthoritiesCanBeFilesOfDirectory) {
+  const std::string folder = stem_ + ".ca";
+  std::filesystem::remove(folder);
+  std::filesystem::create_directory(folder);
+  replace_file(folder + "/.hidden.crt", authority_.pem());
+  replace_file(folder + "/former.crt.old", authority_.pem());
+  node_.start(tls_options(node_));
+  EXPECT_EQ(node_.wait(), Ended{.exit_code = 2});
+  EXPECT_TRUE(node_.output().contains("has no CA")) << node_.output();
+
+  replace_file(folder + "/own.crt", authority_.pem());
+  start(node_, {"--tls-client-auth", "request"});
+  replace_file(folder + "/next.pem", foreign_.pem());
+  node_.process().signal(SIGHUP);
+  EXPECT_TRUE(node_.logs("loaded new certificates"));
+  expect_accepted(http_, presenting(foreign_.client("anna")));
+  const auto put = anchorctl({"put", "a", "1"});
+  EXPECT_EQ(put.code, cli::ExitCode::kOk) << put.error;
+}
+
+TEST_F(AgingTls, MetricHasFirstExpiryOfAuthoritiesWithSameNameAndNumber) {
+  const std::string request = "req -x509 -key ca.key -subj /CN=twin -set_serial 1 ";
+  openssl(request + "-days 900 -out late.crt");
+  openssl(request + "-days 90 -out early.crt");
+  replace_file(stem_ + ".ca", authority_.pem() + pem("late.crt").text + pem("early.crt").text);
+  start(node_);
+  const std::string metrics = node_.get("/metrics").value().body;
+  const std::string labels = R"(name="twin",serial="01"} )";
+  ASSERT_TRUE(metrics.contains(labels));
+  const auto expires = io::certificates_in(pem("early.crt"))->front().expires;
+  EXPECT_EQ(std::stod(metrics.substr(metrics.find(labels) + labels.size())),
+            static_cast<double>(expires.time_since_epoch().count()));
+}
+
 TEST_F(AgingTls, WeakRootIsRefusedAtStartAndByAnchorctl) {
   openssl("genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:1024 -out ca.key");
   sign_authority("ca", "ca", "", 90);
