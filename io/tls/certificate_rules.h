@@ -21,7 +21,7 @@ struct CertificateRules {
   enum class CallersHost : std::uint8_t { kChecked, kCheckedIfNamed, kUnchecked };
 
   AllowedNames names{};
-  std::set<std::string> revoked_serials{};  // as in Certificate::serial
+  std::set<std::string> revoked_ids{};  // as in Certificate::revocation_ids
   // A server that connects to this one may present a client's certificate.
   bool callers_are_clients = false;
   CallersHost callers_host = CallersHost::kChecked;

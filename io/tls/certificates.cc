@@ -204,6 +204,21 @@ std::string serial_text(const ASN1_INTEGER& serial) {
   return hexadecimal(std::as_bytes(std::span(serial.data, serial.length)));
 }
 
+// A serial number is unique only for its issuer, since many CAs count from the same number. But a
+// long one is random, and so identifies its certificate alone. Anyone can then revoke that
+// certificate with a list in another name, which matters if its CA writes no lists.
+std::string revocation_id(const X509_NAME& issuer, const ASN1_INTEGER& serial) {
+  constexpr int kRandomBytes = 8;
+  if (serial.length >= kRandomBytes) return serial_text(serial);
+  // The hash is the same for all encodings of a name.
+  return std::to_string(X509_NAME_hash_ex(&issuer, nullptr, nullptr, nullptr)) + ":" +
+         serial_text(serial);
+}
+
+std::string revocation_id(const X509& certificate) {
+  return revocation_id(*X509_get_issuer_name(&certificate), *X509_get0_serialNumber(&certificate));
+}
+
 Certificate summary_of(const X509& certificate) {
   std::tm expires{};
   ASN1_TIME_to_tm(X509_get0_notAfter(&certificate), &expires);
@@ -213,7 +228,8 @@ Certificate summary_of(const X509& certificate) {
           .serial = serial_text(*X509_get0_serialNumber(&certificate)),
           .expires = std::chrono::sys_seconds(std::chrono::seconds(::timegm(&expires))),
           .has_usages = X509_get_ext_by_NID(&certificate, NID_ext_key_usage, -1) >= 0,
-          .has_hosts = has_host_among(names)};
+          .has_hosts = has_host_among(names),
+          .revocation_ids = {revocation_id(certificate)}};
 }
 
 bool covers_host(X509& certificate, const std::string& host) {

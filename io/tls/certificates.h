@@ -33,6 +33,9 @@ struct Certificate {
   std::chrono::sys_seconds expires{};
   bool has_usages = true;  // the extension "extended key usage"
   bool has_hosts = true;   // DNS names or IP addresses
+  // The keys by which Revocations::ids names this certificate. For the other side of a connection,
+  // those of its intermediate CAs follow.
+  std::vector<std::string> revocation_ids{};
 };
 
 // Returns all certificates in the file, at least one.

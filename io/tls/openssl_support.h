@@ -7,7 +7,6 @@
 #include <openssl/x509v3.h>
 
 #include <memory>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -61,6 +60,9 @@ inline bool has_signed(const X509* signer, X509* certificate) {
 }
 
 std::string serial_text(const ASN1_INTEGER& serial);
+// Both return the key by which Revocations::ids names a certificate. It has no spaces.
+std::string revocation_id(const X509_NAME& issuer, const ASN1_INTEGER& serial);
+std::string revocation_id(const X509& certificate);
 Certificate summary_of(const X509& certificate);
 // For certificates, "db1.example.com." and "db1.example.com" are the same name.
 inline std::string without_final_dot(const std::string& host) {
@@ -70,8 +72,7 @@ inline std::string without_final_dot(const std::string& host) {
 bool covers_host(X509& certificate, const std::string& host);
 
 bool has_allowed_name(X509& certificate, const AllowedNames& names);
-// Returns whether a certificate of the verified chain, which begins with the other side's own, has
-// one of these serial numbers.
-bool is_revoked(const STACK_OF(X509) * chain, const std::set<std::string>& serials);
+// Returns the revocation ids of a verified chain, which begins with the other side's certificate.
+std::vector<std::string> revocation_ids_of(const STACK_OF(X509) * chain);
 
 }  // namespace anchor::io::openssl

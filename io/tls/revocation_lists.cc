@@ -94,7 +94,8 @@ class RevocationReader {
     const STACK_OF(X509_REVOKED)* entries = X509_CRL_get_REVOKED(list.get());
     for (int i = 0; i < sk_X509_REVOKED_num(entries); ++i) {
       const X509_REVOKED* entry = sk_X509_REVOKED_value(entries, i);
-      read_.serials.insert(openssl::serial_text(*X509_REVOKED_get0_serialNumber(entry)));
+      read_.ids.insert(openssl::revocation_id(*X509_CRL_get_issuer(list.get()),
+                                              *X509_REVOKED_get0_serialNumber(entry)));
     }
     has_list_ = true;
     return true;

@@ -10,7 +10,7 @@
 namespace anchor::io {
 
 struct Revocations {
-  std::set<std::string> serials{};  // as in Certificate::serial
+  std::set<std::string> ids{};  // of the revoked certificates, as in Certificate::revocation_ids
   // Where the file has something else than a list, such as "lines 1 to 12".
   std::vector<std::string> skipped{};
 };

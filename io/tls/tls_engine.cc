@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <ranges>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -81,6 +82,24 @@ int limit_session(SSL* /*ssl*/, SSL_SESSION* session) {
     SSL_SESSION_set_timeout(session, std::clamp(left, 0L, SSL_SESSION_get_timeout(session)));
   }
   return 0;  // no reference to the session is kept
+}
+
+// A resumed session has no verified chain, so the session keeps the ids of its first handshake.
+// Returns 1 on success.
+int store_revocation_ids(SSL_SESSION* session, const std::vector<std::string>& ids) {
+  std::string text;
+  for (const std::string& id : ids) text.append(text.empty() ? "" : " ").append(id);
+  return SSL_SESSION_set1_ticket_appdata(session, text.data(), text.size());
+}
+
+std::vector<std::string> stored_revocation_ids(SSL_SESSION* session) {
+  void* data = nullptr;
+  std::size_t size = 0;
+  SSL_SESSION_get0_ticket_appdata(session, &data, &size);
+  const std::string_view text(static_cast<const char*>(data), size);
+  std::vector<std::string> ids;
+  for (const auto id : std::views::split(text, ' ')) ids.emplace_back(id.begin(), id.end());
+  return ids;
 }
 
 bool trust_system_authorities(SSL_CTX* context) {
@@ -234,10 +253,12 @@ struct TlsEngine::Callbacks {
       return 0;
     }
     if (X509_STORE_CTX_get_error_depth(check) > 0) return 1;
-    const int verdict = self.context_.judge(check, of_caller);
-    if (verdict == X509_V_OK) return 1;
+    X509& presented = *X509_STORE_CTX_get0_cert(check);
+    const auto ids = openssl::revocation_ids_of(X509_STORE_CTX_get0_chain(check));
+    const int verdict = self.context_.judge(presented, ids, of_caller);
+    if (verdict == X509_V_OK) return store_revocation_ids(SSL_get_session(ssl), ids);
     X509_STORE_CTX_set_error(check, verdict);
-    self.error_ = Error{openssl::certificate_problem(*X509_STORE_CTX_get0_cert(check), verdict)};
+    self.error_ = Error{openssl::certificate_problem(presented, verdict)};
     return 0;
   }
 };
@@ -287,10 +308,14 @@ bool TlsContext::has_usages_of_server(X509& certificate, bool of_caller) const {
   return (X509_get_extended_key_usage(&certificate) & of_server) != 0;
 }
 
-int TlsContext::judge(X509_STORE_CTX* check, bool of_caller) const {
-  X509& certificate = *X509_STORE_CTX_get0_cert(check);
-  if (openssl::is_revoked(X509_STORE_CTX_get0_chain(check), rules_->revoked_serials))
-    return X509_V_ERR_CERT_REVOKED;
+bool TlsContext::revokes_any(const std::vector<std::string>& revocation_ids) const {
+  return std::ranges::any_of(
+      revocation_ids, [this](const std::string& id) { return rules_->revoked_ids.contains(id); });
+}
+
+int TlsContext::judge(X509& certificate, const std::vector<std::string>& revocation_ids,
+                      bool of_caller) const {
+  if (revokes_any(revocation_ids)) return X509_V_ERR_CERT_REVOKED;
   if (!openssl::has_allowed_name(certificate, rules_->names))
     return X509_V_ERR_APPLICATION_VERIFICATION;
   if (!requires_servers() || openssl::summary_of(certificate).server_id) return X509_V_OK;
@@ -393,7 +418,9 @@ void TlsEngine::continue_handshake() {
   if (const int result = SSL_do_handshake(ssl_); result != 1) return interrupted(result);
   established_ = true;
   const X509* presented = SSL_get0_peer_certificate(ssl_);
-  if (presented != nullptr && verifies()) certificate_ = openssl::summary_of(*presented);
+  if (presented == nullptr || !verifies()) return;
+  certificate_ = openssl::summary_of(*presented);
+  certificate_->revocation_ids = stored_revocation_ids(SSL_get_session(ssl_));
 }
 
 void TlsEngine::interrupted(int result) {

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/result.h"
 #include "io/tls/certificate_rules.h"
@@ -51,15 +52,17 @@ class TlsContext {
     return expects_ == Expects::kServerCertificate || expects_ == Expects::kHostCertificate;
   }
   bool revokes(const Certificate& certificate) const {
-    return rules_->revoked_serials.contains(certificate.serial);
+    return revokes_any(certificate.revocation_ids);
   }
 
  private:
   friend class TlsEngine;
   // Returns whether a certificate without a server's id has the usages of a server.
   bool has_usages_of_server(X509& certificate, bool of_caller) const;
-  // Judges a chain that OpenSSL has verified, and returns one of X509_V_*.
-  int judge(X509_STORE_CTX* check, bool of_caller) const;
+  bool revokes_any(const std::vector<std::string>& revocation_ids) const;
+  // Judges a certificate that OpenSSL has verified, and returns one of X509_V_*.
+  int judge(X509& certificate, const std::vector<std::string>& revocation_ids,
+            bool of_caller) const;
 
   std::shared_ptr<SSL_CTX> context_;
   std::shared_ptr<const CertificateRules> rules_;

@@ -75,7 +75,7 @@ class PeerContextMaker {
     if (!revoked) return std::unexpected(revoked.error());
     // The other servers will have certificates of the same kinds.
     rules_ = {.names = options_.peer_names,
-              .revoked_serials = std::move(revoked->serials),
+              .revoked_ids = std::move(revoked->ids),
               .callers_are_clients = has_two_,
               .callers_host = options_.skips_callers_host ? kUnchecked
                               : made_.dials_without_hosts ? kCheckedIfNamed
@@ -133,7 +133,7 @@ Result<io::TlsContext> client_context(const TlsOptions& options, const ClientTls
                                 files.client_ca.text.empty() ? files.ca : files.client_ca, expects,
                                 options.protocol,
                                 {.names = options.client_names,
-                                 .revoked_serials = std::move(revoked->serials),
+                                 .revoked_ids = std::move(revoked->ids),
                                  .as_etcd = options.as_etcd});
 }
 

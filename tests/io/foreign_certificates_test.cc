@@ -1,9 +1,12 @@
 // Certificates and revocation lists that other tools than anchorctl have made.
 
 #include <gtest/gtest.h>
+#include <openssl/ssl.h>
 
+#include <array>
 #include <cstdlib>
 #include <fstream>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -144,9 +147,9 @@ TEST_F(ForeignCertificates, UnusualKindsMustPassAllOtherChecks) {
       EXPECT_PRED_FORMAT2(testing::IsSubstring, flaw.cause, problem(issue(flawed))) << flaw.value;
     }
     const CertifiedKey own = issue(recipe);
-    const std::string serial = certificates_in(own.certificate)->front().serial;
+    const std::string id = certificates_in(own.certificate)->front().revocation_ids.at(0);
     EXPECT_EQ(problem(own), "");
-    EXPECT_TRUE(problem(own, {.revoked_serials = {serial}, .as_etcd = true}).contains("revoked"));
+    EXPECT_TRUE(problem(own, {.revoked_ids = {id}, .as_etcd = true}).contains("revoked"));
     EXPECT_TRUE(problem(own, {.names = {{"other"}}, .as_etcd = true}).contains("allowed names"));
   }
 }
@@ -187,8 +190,8 @@ TEST_F(NamesakeChains, NeedEtcdsRulesAndCanBeRevoked) {
     const CertifiedKey own = chain(subject, intermediate(issuer));
     EXPECT_EQ(problem(own), "");
     EXPECT_PRED_FORMAT2(testing::IsSubstring, "authority key identifier", problem(own, {}));
-    const std::string serial = certificates_in(own.certificate)->back().serial;
-    EXPECT_TRUE(problem(own, {.revoked_serials = {serial}, .as_etcd = true}).contains("revoked"));
+    const std::string id = certificates_in(own.certificate)->back().revocation_ids.at(0);
+    EXPECT_TRUE(problem(own, {.revoked_ids = {id}, .as_etcd = true}).contains("revoked"));
   }
 }
 
@@ -216,11 +219,13 @@ TEST_F(NamesakeChains, MustPassAllOtherChecks) {
 
 class RevocationFiles : public ForeignCertificates {
  protected:
-  std::string list_of(const std::string& serial, const std::string& form) const {
+  std::string list_of(const std::string& serial, const std::string& form,
+                      const std::string& ca = "ca") const {
     std::ofstream(directory_.path_of("index"))
         << "R\t400101000000Z\t200101000000Z\t" << serial << "\tunknown\t/CN=a\n";
     std::ofstream(directory_.path_of("options")) << "[ca]\ndefault_ca=own\n[own]\ndatabase=index\n";
-    openssl("ca -config options -cert ca -keyfile ca.key -md sha256 -crldays 9 -gencrl -out made");
+    openssl("ca -config options -md sha256 -crldays 9 -gencrl -out made -cert " + ca +
+            " -keyfile " + ca + ".key");
     openssl("crl -in made -out list -outform " + form);
     return file("list").text;
   }
@@ -242,7 +247,7 @@ TEST_F(RevocationFiles, EveryListCountsInAnyOrderAndLayout) {
           "  " + with_line_ends(other, "\n  "), with_line_ends(other, " ")}) {
       for (const std::string& text : {first + second, second + first}) {
         const Revocations read = revocations_in({"lists", text}).value();
-        EXPECT_EQ(read.serials.size(), 2U) << text;
+        EXPECT_EQ(read.ids.size(), 2U) << text;
         EXPECT_TRUE(read.skipped.empty()) << text;
       }
     }
@@ -252,7 +257,7 @@ TEST_F(RevocationFiles, EveryListCountsInAnyOrderAndLayout) {
 TEST_F(RevocationFiles, OtherPartsBesidePemAreReported) {
   const Revocations read =
       revocations_in({"lists", "\n# two\n# lines\n" + pem_ + der_.substr(0, 50)}).value();
-  EXPECT_EQ(read.serials.size(), 1U);
+  EXPECT_EQ(read.ids.size(), 1U);
   ASSERT_EQ(read.skipped.size(), 2U);
   EXPECT_EQ(read.skipped[0], "lines 2 to 3");
 }
@@ -261,6 +266,103 @@ TEST_F(RevocationFiles, IncompleteFileIsRefused) {
   for (const std::string& text :
        {pem_ + pem_.substr(0, 100), der_ + der_.substr(0, 50), trusted_, std::string("\n")})
     EXPECT_FALSE(revocations_in({"lists", text})) << text;
+}
+
+// A root and two intermediate CAs, which all count their serial numbers from 0x10.
+class CountingAuthorities : public RevocationFiles {
+ protected:
+  CountingAuthorities() {
+    openssl("req -x509 -key ca.key -subj /CN=root -days 9 -set_serial 0x10 -out ca");
+    trusted_ = file("ca").text;
+    for (const auto& [name, serial] : {std::pair("east", "10"), std::pair("west", "11")}) {
+      store(name, issue({.subject = name,
+                         .extension = "basicConstraints=critical,CA:TRUE",
+                         .options = std::string("-days 9 -set_serial 0x") + serial}));
+    }
+  }
+  void store(const std::string& name, const CertifiedKey& certified) const {
+    std::ofstream(directory_.path_of(name)) << certified.certificate.text;
+    std::ofstream(directory_.path_of(name + ".key")) << certified.key.text;
+  }
+  CertifiedKey issued_by(const std::string& ca, const std::string& serial) const {
+    CertifiedKey own = issue({.ca = ca, .options = "-days 9 -set_serial 0x" + serial});
+    own.certificate.text += file(ca).text;
+    return own;
+  }
+  CertificateRules revoking(const std::string& ca, const std::string& serial) const {
+    return {.revoked_ids = revocations_in({"list", list_of(serial, "pem", ca)}).value().ids};
+  }
+  TlsContext context_with(const CertificateRules& rules) const {
+    return TlsContext::create(issued_by("ca", "99"), {"cas", trusted_},
+                              TlsContext::Expects::kOptionalCertificate, {}, rules)
+        .value();
+  }
+
+  // Completes the handshake of one of OpenSSL's clients, and returns its certificate as the server
+  // knows it.
+  static Certificate accept(const TlsContext& context, SSL* client) {
+    SSL_set_bio(client, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
+    SSL_set_connect_state(client);
+    TlsEngine server(context);
+    std::array<char, 16384> buffer{};
+    std::string plain;
+    for (int round = 0; round < 4; ++round) {
+      SSL_read(client, buffer.data(), 1);
+      std::size_t size = 0;
+      BIO_read_ex(SSL_get_wbio(client), buffer.data(), buffer.size(), &size);
+      EXPECT_TRUE(server.receive({buffer.data(), size}, plain));
+      const std::string answer = std::exchange(server.output(), {});
+      BIO_write_ex(SSL_get_rbio(client), answer.data(), answer.size(), &size);
+    }
+    return server.certificate().value();
+  }
+};
+
+TEST_F(CountingAuthorities, ListRevokesOnlyWhatItsIssuerHasSigned) {
+  const CertificateRules rules = revoking("east", "10");
+  EXPECT_TRUE(problem(issued_by("east", "10"), rules).contains("revoked"));
+  EXPECT_EQ(problem(issued_by("east", "11"), rules), "");
+  EXPECT_EQ(problem(issued_by("west", "10"), rules), "");
+  EXPECT_EQ(problem(issued_by("west", "12"), revoking("east", "11")), "");
+}
+
+TEST_F(CountingAuthorities, RootRevokesIntermediateButNotItself) {
+  const CertificateRules rules = revoking("ca", "10");
+  EXPECT_TRUE(problem(issued_by("east", "11"), rules).contains("revoked"));
+  EXPECT_EQ(problem(issued_by("west", "10"), rules), "");
+}
+
+TEST_F(CountingAuthorities, LongSerialNumberCountsInAnyList) {
+  const std::string serial = "1122334455667788";
+  EXPECT_TRUE(problem(issued_by("west", serial), revoking("east", serial)).contains("revoked"));
+}
+
+TEST_F(CountingAuthorities, SameRulesApplyToOpenAndResumedConnections) {
+  using Client = std::unique_ptr<SSL, decltype(&SSL_free)>;
+  store("client", issued_by("west", "10"));
+  const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> clients(SSL_CTX_new(TLS_client_method()),
+                                                                  SSL_CTX_free);
+  SSL_CTX_use_certificate_chain_file(clients.get(), directory_.path_of("client").c_str());
+  SSL_CTX_use_PrivateKey_file(clients.get(), directory_.path_of("client.key").c_str(),
+                              SSL_FILETYPE_PEM);
+  const TlsContext before = context_with({});
+  const std::array<std::pair<TlsContext, bool>, 4> afterwards{
+      {{context_with(revoking("west", "10")), true},
+       {context_with(revoking("ca", "11")), true},
+       {context_with(revoking("east", "10")), false},
+       {context_with(revoking("ca", "10")), false}}};
+  for (const int version : {TLS1_2_VERSION, TLS1_3_VERSION}) {
+    SSL_CTX_set_max_proto_version(clients.get(), version);
+    std::vector<Client> connections;
+    for (int i = 0; i < 3; ++i) {
+      SSL* client = connections.emplace_back(SSL_new(clients.get()), SSL_free).get();
+      if (i > 0) SSL_set_session(client, SSL_get_session(connections.rbegin()[1].get()));
+      const Certificate certificate = accept(before, client);
+      EXPECT_EQ(SSL_session_reused(client) == 1, i > 0);
+      for (const auto& [context, revokes] : afterwards)
+        EXPECT_EQ(context.revokes(certificate), revokes) << version << ", connection " << i;
+    }
+  }
 }
 
 }  // namespace
