@@ -24,6 +24,7 @@ EVERYTHING = {
         "probeOnLoopback": True,
     },
     "backup": {"target": "volume"},
+    "networkPolicy": {"enabled": True},
     "monitoring": MONITORING | {"tokenSecretName": "token", "labels": {"release": "prometheus"}},
 }
 
@@ -160,7 +161,8 @@ class Objects(unittest.TestCase):
             names += objects
             for each in objects.values():
                 self.assertRegex(each["metadata"]["name"], "^[a-z][-a-z0-9]{0,50}[a-z0-9]$")
-            for selector in [*find(objects, "selector"), *find(objects, "labelSelector")]:
+            fields = ("selector", "labelSelector", "podSelector")
+            for selector in (each for field in fields for each in find(objects, field)):
                 labels = selector.get("matchLabels", selector)
                 self.assertEqual(labels["app.kubernetes.io/instance"], release)
         self.assertCountEqual(names, set(names))
@@ -233,6 +235,45 @@ class Objects(unittest.TestCase):
         self.assertEqual(
             [each.get("name") or each["secretName"] for each in sources], ["trust"] * 4
         )
+
+    def test_copies_of_the_usual_ca_never_expire_or_cause_an_alert(self):
+        """cert-manager's CA lasts 90 days, is renewed on day 60, and is copied at each renewal."""
+        spec = render(EVERYTHING)["Certificate/anchor-0"]["spec"]
+        lifetime, early = (int(spec[key].split("h")[0]) for key in ("duration", "renewBefore"))
+        for copied in range(120):
+            expiry = copied // 60 * 60 + 90
+            self.assertGreater(expiry - copied - (lifetime - early) / 24, 14)
+
+    def test_pods_trust_the_cas_of_all_secrets_of_cert_manager(self):
+        def trusted(values):
+            variables = (each for env in find(render(EVERYTHING | values), "env") for each in env)
+            return [each["value"] for each in variables if each["name"] == "ANCHOR_TLS_CA"]
+
+        self.assertEqual(trusted({}), ["/etc/anchor/tls/ca"] * 3)
+        for values in (
+            {"tls": {"enabled": True, "secretPerPod": True}},
+            {"tls": EVERYTHING["tls"] | {"secretName": "trust"}},
+            {"image": {"tag": "0.5.0"}},
+        ):
+            self.assertEqual(trusted(values), ["/etc/anchor/tls/ca.crt"] * 3)
+
+    def test_network_policy_opens_the_peer_port_only_to_the_servers(self):
+        def rules(**values):
+            objects = render({"networkPolicy": {"enabled": True} | values})
+            servers = objects["StatefulSet/anchor"]["spec"]["selector"]
+            policy = objects["NetworkPolicy/anchor"]["spec"]
+            self.assertEqual(policy["podSelector"], servers)
+            self.assertEqual(policy["ingress"][0], {"from": [{"podSelector": servers}]})
+            return policy["ingress"][1:]
+
+        (for_everyone,) = rules()
+        closed = set(range(1, 65536))
+        for each in for_everyone["ports"]:
+            closed -= set(range(each["port"], each.get("endPort", each["port"]) + 1))
+        self.assertEqual(closed, {9001})
+        self.assertEqual(rules(allowClients=False), [])
+        for values in ({}, {"networkPolicy": None}):
+            self.assertNotIn("NetworkPolicy/anchor", render(values))
 
     def test_prometheus_gets_its_client_certificate(self):
         objects = render(EVERYTHING | {"monitoring": MONITORING | {"tlsSecretName": "mine"}})
@@ -336,6 +377,7 @@ class Schema(unittest.TestCase):
             ("extraVolumeMounts", [{"name": "mine"}]),
             ("resize.resource", {}),
             ("service.type", "ExternalName"),
+            ("networkPolicy.enable", True),
             ("clusterDomain", "cluster.local."),
             ("antiAffinity", "hard"),
             ("topologySpreadConstraints", [{"maxSkew": 1}]),

@@ -130,6 +130,14 @@ monitoring:
 service:
   type: ClusterIP
   annotations: {}
+
+networkPolicy:
+  # Lets only the servers reach the peer port.
+  enabled: false
+  # Lets everyone reach the other ports. Policies add up, so set this to false if policies of your
+  # own list the clients.
+  allowClients: true
+
 # The DNS domain of the Kubernetes cluster. The job NAME-resize looks up pods in it.
 clusterDomain: cluster.local
 
