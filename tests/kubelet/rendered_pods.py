@@ -97,6 +97,7 @@ class Pod:
                     continue
                 everything = [{"key": key, "path": key} for key in secrets[name]]
                 for item in secret.get("items", everything):
+                    (folder / item["path"]).parent.mkdir(exist_ok=True)
                     (folder / item["path"]).write_text(secrets[name][item["key"]])
 
     def inside(self, command):

@@ -29,6 +29,10 @@ def setUpModule():
     chart_test.setUpModule()
     prepare_host(os.environ["PROGRAMS"])
     dns = Dns()
+    create_ca()
+
+
+def create_ca():
     run(
         *("openssl", "req", "-x509", *EC_KEY, "-subj=/CN=ca", "-days=365", "-keyout=/run/ca.key"),
         *("-out=/run/ca.crt", "-addext=basicConstraints=critical,CA:TRUE"),
@@ -215,7 +219,8 @@ class CertManager(unittest.TestCase):
         self.ctl("put", "greeting", "hello")
         agent = self.start("Deployment/anchor-backup", "agent")
         eventually(pod_of(self.objects["CronJob/anchor-backup-verify"], self.secrets).run)
-        self.assertEqual(os.listdir(agent.root / "etc/anchor/tls"), ["ca.crt"])
+        files = (agent.root / "etc/anchor/tls").rglob("*.*")
+        self.assertEqual({each.read_text() for each in files}, {self.secrets["s3"]["ca.crt"]})
 
     def renew(self):
         self.certify([0])
@@ -259,6 +264,17 @@ class CertManager(unittest.TestCase):
         self.renew()
         self.grow_and_shrink()
         self.lose_quorum()
+
+    def test_servers_and_hook_work_while_only_one_secret_has_the_new_key_of_the_ca(self):
+        self.certify([1, 2])
+        create_ca()
+        self.certify([0])
+        self.start_servers(range(3))
+        for pod in self.servers:
+            eventually(lambda: pod.probe("readiness"))
+        hook = pod_of(self.objects["Job/anchor-resize"], self.secrets)
+        for number in range(3):
+            hook.run("anchorctl", f"--endpoints=anchor-{number}.{PEERS}:8001", "member", "list")
 
 
 if __name__ == "__main__":

@@ -44,7 +44,8 @@ extraVolumeMounts: []
 tls:
   enabled: false
   # Has ca.crt, and POD.crt and POD.key for each pod. Default: NAME-tls.
-  # With secretPerPod, it needs only ca.crt, and the default is NAME-0-tls.
+  # With secretPerPod, it needs only ca.crt, and the default is NAME-0-tls. With issuerRef, the
+  # default is to trust ca.crt of every pod's Secret.
   secretName: ""
   # Takes each pod's certificate from tls.crt and tls.key in the Secret POD-tls.
   secretPerPod: false

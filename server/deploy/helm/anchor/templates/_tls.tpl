@@ -1,3 +1,34 @@
+{{/*
+Is not empty if pods trust the CAs in the Secrets of all servers. cert-manager can give a CA a new
+key, and then renews these Secrets one by one. Version 0.5 cannot read a directory of CAs.
+*/}}
+{{- define "anchor.trustsAllSecrets" -}}
+{{- $tls := .Values.tls -}}
+{{- $isOld := regexMatch "^v?0\\.5\\." (.Values.image.tag | default "") -}}
+{{- if and $tls.issuerRef (not $tls.secretName) (not $isOld) }}yes{{ end -}}
+{{- end }}
+
+{{- define "anchor.caPath" -}}
+/etc/anchor/tls/{{ if include "anchor.trustsAllSecrets" . }}ca{{ else }}ca.crt{{ end }}
+{{- end }}
+
+{{/* The sources of a projected volume with the CAs. Takes `root` and `optional`, as below. */}}
+{{- define "anchor.caSources" -}}
+- secret:
+    name: {{ include "anchor.tlsSecret" .root | quote }}
+    items: [{key: ca.crt, path: ca.crt}]
+    optional: {{ .optional }}
+{{- if include "anchor.trustsAllSecrets" .root }}
+{{- range until 7 }}
+{{- $pod := printf "%s-%d" (include "anchor.name" $.root) . }}
+- secret:
+    name: {{ $pod }}-tls
+    items: [{key: ca.crt, path: ca/{{ $pod }}.crt}]
+    optional: true
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{/* The servers' volume, with ca.crt, and POD.crt and POD.key for each pod. */}}
 {{- define "anchor.serverTlsVolume" -}}
 - name: tls
@@ -6,9 +37,7 @@
   projected:
     defaultMode: 288 # 0440
     sources:
-      - secret:
-          name: {{ include "anchor.tlsSecret" . | quote }}
-          items: [{key: ca.crt, path: ca.crt}]
+      {{- include "anchor.caSources" (dict "root" . "optional" false) | nindent 6 }}
       {{- range until 7 }}
       {{- $pod := printf "%s-%d" (include "anchor.name" $) . }}
       - secret:
@@ -28,7 +57,7 @@ take a dictionary: `root` is the root context, `secret` names a client certifica
 */}}
 {{- define "anchor.clientTlsEnv" -}}
 {{- if .root.Values.tls.enabled -}}
-- {name: ANCHOR_TLS_CA, value: /etc/anchor/tls/ca.crt}
+- {name: ANCHOR_TLS_CA, value: {{ include "anchor.caPath" .root }}}
 {{- end }}
 {{- if .secret }}
 - {name: ANCHOR_TLS_CERT, value: /etc/anchor/client/tls.crt}
@@ -48,10 +77,8 @@ take a dictionary: `root` is the root context, `secret` names a client certifica
 {{- define "anchor.clientTlsVolumes" -}}
 {{- if .root.Values.tls.enabled -}}
 - name: tls
-  secret:
-    secretName: {{ include "anchor.tlsSecret" .root | quote }}
-    items: [{key: ca.crt, path: ca.crt}]
-    optional: {{ .optional }}
+  projected:
+    sources: {{- include "anchor.caSources" . | nindent 6 }}
 {{- end }}
 {{- if .secret }}
 - name: client

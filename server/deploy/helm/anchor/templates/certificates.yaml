@@ -27,7 +27,10 @@ spec:
     - localhost
   usages: [digital signature, server auth, client auth]
   privateKey: {algorithm: ECDSA, size: 256, rotationPolicy: Always}
-  # Servers warn 30 days before the expiry.
-  renewBefore: 960h0m0s
+  # Renews every 7 days. cert-manager updates the copy of the CA in the Secret only at a renewal,
+  # and its usual CA expires 30 days after it was replaced.
+  duration: 2160h0m0s
+  renewBefore: 1992h0m0s
+  revisionHistoryLimit: 1
 {{- end }}
 {{- end }}

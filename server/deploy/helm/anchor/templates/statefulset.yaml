@@ -82,7 +82,7 @@ spec:
               value: {{ $service }}:8001,{{ $service }}.{{ .Values.clusterDomain }}:8001
             - {name: ANCHOR_ENDPOINTS, value: "localhost:8001"}
             {{- if .Values.tls.enabled }}
-            - {name: ANCHOR_TLS_CA, value: /etc/anchor/tls/ca.crt}
+            - {name: ANCHOR_TLS_CA, value: {{ include "anchor.caPath" . }}}
             {{- end }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
