@@ -86,11 +86,6 @@ void resolve_listed_urls(Options& options, Duration patience) {
 
 // Returns the exit code, or nullopt if the server must start again.
 std::optional<int> run_once(Options options, const RunHooks& hooks) {
-  hold_back_hangups();
-  explain_failed_reads();
-  io::report_crashing_entries("anchor");
-  start_allocator_thread();
-  options.ends_with_terminal = ends_with_terminal();
   MemoryWatch memory([&options](const std::string& message) {
     io::leave_last_word({.code = kExitOutOfMemory});
     const std::string entry = io::describe_unfinished_entry();
@@ -124,8 +119,13 @@ std::optional<int> run_once(Options options, const RunHooks& hooks) {
   return 0;
 }
 
-int run_server(const Options& options, const RunHooks& hooks) {
+int run_server(Options options, const RunHooks& hooks) {
   if (!options.core_dumps) io::forbid_core_dumps();
+  hold_back_hangups();
+  explain_failed_reads();
+  io::report_crashing_entries("anchor");
+  start_allocator_thread();
+  options.ends_with_terminal = ends_with_terminal();
   std::optional<int> code = run_once(options, hooks);
   while (!code) code = run_once(options, {});
   return *code;

@@ -408,7 +408,7 @@ bool Server::ask_again(const std::string& refusal) {
 Shutdown::Steps Server::shutdown_steps() {
   return {.refuse_requests =
               [this] {
-                limit_stop();
+                if (!starts_again_) limit_stop();
                 clients_.begin_drain();
                 if (node_) node_->take(Stopping());
               },
@@ -438,7 +438,10 @@ bool Server::hand_over(Shutdown::Done done) {
 }
 
 void Server::close() {
+  // Without the loop's handlers, a reload would end the process, and a stop might be lost.
+  hold_back_hangups();
   signals_.reset();
+  if (starts_again_) end_on_stop_signals(EarlyEnd::kStopped);
   tls_.stop();
   tick_timer_.stop();
   sampler_.stop();

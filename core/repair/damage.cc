@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/hash.h"
+#include "core/base/text.h"
 #include "core/storage/snapshot_directory.h"
 
 namespace anchor::repair {
@@ -150,7 +152,11 @@ bool Damage::alone() const {
 }
 
 std::string Damage::commit_name() const {
-  return state.self.id.name() + "-" + std::to_string(state.boot.value());
+  // A new directory counts its boots from the start again, but has another cluster or incarnation.
+  const std::uint64_t directory =
+      mix64(state.cluster_id.value() ^ mix64(state.self.incarnation.value()));
+  return state.self.id.name() + "-" + std::to_string(state.boot.value()) + "-" +
+         hex16(directory).substr(0, 6);
 }
 
 bool doubts_last_commit(const storage::StoredMember& stored) {

@@ -40,8 +40,8 @@ struct Damage {
   bool may_shorten() const { return state.notes.kept() && !alone(); }
   // Returns whether no other server can ever lead.
   bool alone() const;
-  // Returns the name by which an operator gives the last commit up. It names the member and its
-  // boot, so an option that stays, or that all servers share, gives up no other commit.
+  // Returns the name by which an operator gives the last commit up. It names the directory and
+  // its boot, so an option that stays, or that all servers share, gives up no other commit.
   std::string commit_name() const;
 };
 

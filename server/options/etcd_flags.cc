@@ -89,10 +89,10 @@ Result<void> read_own_option(std::span<const std::string> arguments, std::size_t
 
 // Not every option has a variable: Kubernetes and deployers set some, such as ETCD_PORT.
 bool has_own_variable(std::string_view name) {
-  constexpr std::array<std::string_view, 9> kNames{
-      kSkipSizeCheck,      "accept-older-copies", "forget-contradiction",
-      "torn-commit-grace", "disk-reserve",        "feature-level",
-      "io-threads",        "record-bytes",        "tls-transition"};
+  constexpr std::array<std::string_view, 10> kNames{
+      kSkipSizeCheck,   "accept-older-copies", "forget-contradiction", "torn-commit-grace",
+      "disk-reserve",   "feature-level",       "io-threads",           "record-bytes",
+      "tls-transition", "give-up-commit"};
   return std::ranges::count(kNames, name) > 0;
 }
 

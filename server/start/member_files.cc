@@ -147,8 +147,9 @@ void prepare_member(ResumeMember& member, std::span<const start::MemberStep> ste
   if (const auto ignored = ignored_etcd_folder(server.options)) log.warn(*ignored);
   if (member.has_dropped_commit) {
     log.warn(
-        "has dropped an incomplete last commit of raft.wal. After a crash or a power failure, it "
-        "was not acknowledged; if the disk damaged it instead, its writes are lost",
+        "has dropped the last commit of raft.wal. If a crash or a power failure left it "
+        "incomplete, it "
+        "was not acknowledged; if the disk damaged it, its writes are lost",
         Fields().add("event", log_event::kCommitUnconfirmed));
   }
   log_recovery(opened.recovered, log);

@@ -128,7 +128,7 @@ TEST_F(DamagedCommit, IsAwaitedUntilOneMemberHasSuppliedAllOfIt) {
   begin();
   others_["n2"].log = {1, 1, 3};
   EXPECT_FALSE(run_until(100s));
-  EXPECT_TRUE(repair_->progress().ends_with("--give-up-commit n1-0")) << repair_->progress();
+  EXPECT_TRUE(repair_->progress().contains("--give-up-commit n1-0-")) << repair_->progress();
   others_["n2"].log = {1, 1, 3, 3};
   ASSERT_TRUE(run_until(101s));
   EXPECT_EQ(fetched(), (Terms{3, 3}));
