@@ -97,7 +97,7 @@ class Server {
   HttpService clients_;
   ServerTls tls_;
   PeerPortConsent consent_{options_, directory_, log_,
-                           std::bind_front(&ServerTls::set_peer_port_closed, &tls_)};
+                           std::bind_front(&io::PeerTransport::set_shut, &transport_)};
   // The server has either a phase, or the other three.
   std::unique_ptr<Phase> phase_;
   std::unique_ptr<Node> node_;

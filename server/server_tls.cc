@@ -71,14 +71,8 @@ std::optional<NodeStatus::Tls> ServerTls::status() {
                          clients_.plain_hosts(kListedClients)};
 }
 
-void ServerTls::set_peer_port_closed(bool closed) {
-  is_peer_port_closed_ = closed;
-  use_for_peers();
-}
-
 void ServerTls::use_for_peers() {
-  peers_.set_tls(is_peer_port_closed_ ? io::TlsPolicy{.allows_plain = false}
-                                      : certificates_.for_peers());
+  peers_.set_tls(certificates_.for_peers());
 }
 
 void ServerTls::use_certificates() {

@@ -30,8 +30,6 @@ class ServerTls {
   void tick();
   // Loads the files if they have changed. `requested`: an operator has asked for it.
   void reload(bool requested);
-  // While the peer port is closed, no connection to or from another server begins.
-  void set_peer_port_closed(bool closed);
   // Call when the server has become a member. Fails if its certificate does not fit the cluster.
   Result<void> set_accepts_hosts(bool accepts);
 
@@ -48,7 +46,6 @@ class ServerTls {
   ClientPort& clients_;
   Log& log_;
   std::vector<monitor::Warning> logged_warnings_;
-  bool is_peer_port_closed_ = false;
   io::Timer timer_;
 };
 

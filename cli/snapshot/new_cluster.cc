@@ -133,7 +133,7 @@ void print_new_cluster(const Json& description, const Context& context) {
   if (description.contains("access_control")) {
     print_note("access control is on, with the users and tokens of the source", context,
                "add --tls-cert, --tls-key and --tls-ca; without them the peer port stays closed, "
-               "unless the source had consent to plain peer ports");
+               "unless the source has the setting insecure_peers");
   }
 }
 

@@ -218,6 +218,9 @@ struct PeerContext {
   HandleCount open_handles{};
   // Each attempt to connect asks DNS again, since the peer may have moved.
   NameCache names{200ms};
+  // While this is set, the only calls in either direction are those for a standing. They carry no
+  // data, and without them two clusters could not notice each other (split_watch.h).
+  bool is_shut = false;
   // Set by close(). The handler is not called after that.
   bool closing = false;
   // Of each server to which this one has had a link.

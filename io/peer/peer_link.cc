@@ -268,6 +268,7 @@ void PeerLink::end_backoff() {
 kj::Promise<void> PeerLink::connect_once() {
   // An older version would take a second connection for the replacement of the first.
   if (first_ != nullptr && !first_->takes_heartbeats()) return kj::READY_NOW;
+  if (context_.is_shut) return shut_port_failure();
   kj::Timer& timer = context_.port.timer();
   return timer.timeoutAfter(to_kj(context_.options.connect_timeout), dial_peer(context_, address_))
       .then([this](kj::Own<KjStream>&& stream) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <utility>
+#include <variant>
 
 #include "core/base/assert.h"
 #include "core/base/released_texts.h"
@@ -118,7 +119,7 @@ class PeerReception::Gate final : public CancellableServer<proto::Gate> {
   explicit Gate(kj::Own<Owner> owner) : owner_(kj::mv(owner)) {}
 
   kj::Promise<void> handshake(HandshakeContext context) override {
-    PeerReception& reception = owner_->get();
+    PeerReception& reception = open_reception();
     const auto call = context.getParams();
     const PeerHello hello = read_hello(call.getHello());
     const raft::ServerId receiver{std::string(wire::as_text(call.getReceiver()))};
@@ -141,7 +142,7 @@ class PeerReception::Gate final : public CancellableServer<proto::Gate> {
   }
 
   kj::Promise<void> found(FoundContext context) override {
-    PeerReception& reception = owner_->get();
+    PeerReception& reception = open_reception();
     const Bytes message = Bytes::copy_of(wire::as_view(context.getParams().getMessage()));
     const std::string refusal = reception.check_founder(message);
     const Bytes reply = refusal.empty() ? reception.context_.handler.on_founding_message(message)
@@ -151,13 +152,17 @@ class PeerReception::Gate final : public CancellableServer<proto::Gate> {
   }
 
   kj::Promise<void> standing(StandingContext context) override {
-    const Bytes standing = codec::encode_standing(owner_->get().context_.handler.standing());
-    context.getResults().setStanding(wire::as_data(standing.view()));
+    const Standing standing = owner_->get().context_.handler.standing();
+    // A shut port tells strangers of no other server.
+    const auto* member = std::get_if<MemberStanding>(&standing);
+    if (member != nullptr && member->members.members.size() > 1) open_reception();
+    const Bytes encoded = codec::encode_standing(standing);
+    context.getResults().setStanding(wire::as_data(encoded.view()));
     return kj::READY_NOW;
   }
 
   kj::Promise<void> join(JoinContext context) override {
-    PeerReception& reception = owner_->get();
+    PeerReception& reception = open_reception();
     const Bytes request = Bytes::copy_of(wire::as_view(context.getParams().getRequest()));
     if (const std::string refusal = reception.check_joiner(request); !refusal.empty()) {
       const Bytes reply = codec::encode_join_reply({{}, NotNow{refusal}});
@@ -171,7 +176,7 @@ class PeerReception::Gate final : public CancellableServer<proto::Gate> {
   }
 
   kj::Promise<void> repair(RepairContext context) override {
-    PeerReception& reception = owner_->get();
+    PeerReception& reception = open_reception();
     const auto question =
         repair::decode_question(Bytes::copy_of(wire::as_view(context.getParams().getQuestion())));
     const std::string refusal =
@@ -192,6 +197,12 @@ class PeerReception::Gate final : public CancellableServer<proto::Gate> {
   }
 
  private:
+  // Like Owner::get(), but ends the connection first if the port is shut.
+  PeerReception& open_reception() {
+    if (PeerReception& reception = owner_->get(); reception.context_.is_shut) reception.end();
+    return owner_->get();
+  }
+
   // Calls `ask` with a function that takes the answer, which `set` then puts into the results. That
   // may take an election. If the connection breaks meanwhile, the call is cancelled.
   template <typename Context, typename Ask, typename Set>

@@ -100,6 +100,11 @@ void PeerTransport::set_tls(TlsPolicy policy) {
   }
 }
 
+void PeerTransport::set_shut(bool is_shut) {
+  context_.is_shut = is_shut;
+  if (is_shut) end_connections([](const PeerHello& /*hello*/) { return true; });
+}
+
 bool PeerTransport::admits_only_certified() const {
   const TlsPolicy& tls = context_.tls;
   return !tls.allows_plain && !has_plain_listener_ && tls.context &&
@@ -248,12 +253,13 @@ void PeerTransport::call_standing(const std::string& address, Duration timeout,
   const auto decode = [answered = std::move(answered)](const Result<Bytes>& answer) {
     answered(answer ? codec::decode_standing(*answer) : std::unexpected(answer.error()));
   };
-  call(address, Bytes(), timeout, decode, ask_for_standing);
+  call(address, Bytes(), timeout, decode, ask_for_standing, /*while_shut=*/true);
 }
 
 template <typename Ask>
 void PeerTransport::call(const std::string& address, Bytes message, Duration timeout,
-                         std::function<void(Result<Bytes>)> answered, const Ask& ask) {
+                         std::function<void(Result<Bytes>)> answered, const Ask& ask,
+                         bool while_shut) {
   ANCHOR_ASSERT(!context_.closing);
   // Exactly one of the two continuations is called, once.
   auto report = std::make_shared<std::function<void(Result<Bytes>)>>(
@@ -271,11 +277,12 @@ void PeerTransport::call(const std::string& address, Bytes message, Duration tim
     stream->on_http_answer([tls_answered] { *tls_answered = false; });
     return ask_over(kj::refcounted<GateConnection>(kj::mv(stream), context_.options));
   };
-  auto kept = take_kept(address);
-  auto answer =
-      kept.get() != nullptr ? ask_over(kj::mv(kept)) : dial_peer(context_, address, [tls_answered] {
-                                                         *tls_answered = true;
-                                                       }).then(kj::cp(dialled));
+  auto answer = [&]() -> kj::Promise<Bytes> {
+    if (context_.is_shut && !while_shut) return shut_port_failure();
+    if (auto kept = take_kept(address); kept.get() != nullptr) return ask_over(kj::mv(kept));
+    return dial_peer(context_, address, [tls_answered] { *tls_answered = true; })
+        .then(kj::cp(dialled));
+  }();
   tasks_->add(
       context_.port.timer()
           .timeoutAfter(to_kj(timeout), kj::mv(answer))
@@ -321,7 +328,7 @@ std::vector<raft::ServerId> PeerTransport::take_growing_messages() {
 
 void PeerTransport::accept(const TcpAccept& into, bool never_tls) {
   UvSocketPointer socket = accept_socket(context_.port.loop(), into, context_.open_handles);
-  if (!socket || context_.tls.allows_nothing()) return;
+  if (!socket) return;
   if (context_.receptions.size() >= context_.options.connections && !make_room()) return;
   auto reception =
       kj::heap<PeerReception>(context_, kj::heap<KjStream>(context_.port, std::move(socket)),

@@ -123,6 +123,8 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   // told why they are refused.
   void end_connections(const std::function<bool(const PeerHello&)>& unwelcome);
 
+  // See PeerContext::is_shut. Requires: no link has connected yet, if `is_shut` is true.
+  void set_shut(bool is_shut);
   // Returns the peers of whose large messages more bytes have arrived since the last call.
   std::vector<raft::ServerId> take_growing_messages();
 
@@ -142,7 +144,7 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   kj::Own<GateConnection> take_kept(const std::string& address);
   template <typename Ask>
   void call(const std::string& address, Bytes message, Duration timeout,
-            std::function<void(Result<Bytes>)> answered, const Ask& ask);
+            std::function<void(Result<Bytes>)> answered, const Ask& ask, bool while_shut = false);
   TcpListener::Handlers listener_handlers(bool never_tls);
   Result<void> keep(Result<std::unique_ptr<TcpListener>> listener, bool never_tls);
   bool admits_only_certified() const;

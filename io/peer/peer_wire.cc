@@ -157,10 +157,12 @@ std::string describe(const kj::Exception& exception, const PeerContext& context,
   return dns.empty() || text.contains(dns) ? text : text + "; " + dns;
 }
 
+kj::Exception shut_port_failure() {
+  return dial_failure("this server's peer port is closed; its status says why");
+}
+
 kj::Promise<kj::Own<KjStream>> dial_peer(PeerContext& context, const std::string& address,
                                          const std::function<void()>& tls_answered) {
-  if (context.tls.allows_nothing())
-    return dial_failure("this server's peer port is closed; its status says why");
   const std::optional<PeerSchemes>& schemes = context.schemes;
   const bool required = schemes && schemes->requires_tls(address);
   if (context.tls.for_dialling() && (!schemes || required || schemes->answers_with_tls(address)))

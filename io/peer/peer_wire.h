@@ -78,4 +78,7 @@ class GateConnection : public kj::Refcounted {
   capnp::RpcSystem<capnp::rpc::twoparty::VatId> system_;
 };
 
+// Returns why nothing is dialled while PeerContext::is_shut.
+kj::Exception shut_port_failure();
+
 }  // namespace anchor::io

@@ -62,10 +62,11 @@ std::optional<HttpRefusal> PortGuard::objection_to(const HttpRequest& request) c
   if (!rules_.closed_gateway.empty() && request.target.starts_with(rules_.closed_gateway))
     return HttpRefusal{404, "not_found", "etcd's JSON API is switched off here: use gRPC"};
   if (accepts_host(request)) return std::nullopt;
-  return HttpRefusal{421, "bad_request",
-                     "this server answers no plain requests for the host " +
-                         in_quotes(request.host) +
-                         ": add the name to --host-whitelist, or use TLS"};
+  return HttpRefusal{
+      421, "bad_request",
+      "this server answers no plain requests for the host " + in_quotes(request.host) +
+          ": use TLS, or add the name to --host-whitelist. With etcd's command line, that list "
+          "must also have the hosts of all other clients and probes"};
 }
 
 bool PortGuard::accepts_host(const HttpRequest& request) const {

@@ -78,7 +78,6 @@ struct TlsPolicy {
   std::optional<TlsContext> dialling{};
 
   const std::optional<TlsContext>& for_dialling() const { return dialling ? dialling : context; }
-  bool allows_nothing() const { return !context && !allows_plain; }
 };
 
 // Returns whether the first byte of a connection begins a TLS handshake or alert. No HTTP request

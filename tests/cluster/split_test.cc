@@ -8,6 +8,7 @@
 
 #include "tests/cli/run_cli.h"
 #include "tests/cluster/harness/membership_changes.h"
+#include "tests/cluster/harness/test_users.h"
 
 namespace anchor::cluster::split_test {
 namespace {
@@ -134,6 +135,27 @@ TEST_F(Split, RestoredMemberYieldsWhenItsClusterReturns) {
   EXPECT_EQ(keys_in(third_), "key,value\nkey,restored\n");
   third_.start();
   expect_refusal(third_, "has yielded");
+}
+
+TEST_F(Split, OldClusterYieldsToRecoveredServerWhosePeerPortIsClosed) {
+  // Below level 8, the consent to plain peer ports does not travel with the data.
+  first_.start({"--feature-level", "7"});
+  ASSERT_TRUE(becomes_ready(first_));
+  for (Node* node : {&second_, &third_}) {
+    join(*node);
+    ASSERT_TRUE(becomes_ready(*node));
+  }
+  const TestUser root = add_root(first_);
+  for (Node* node : voters_) node->access().authorization = root.bearer;
+  expect_ok(first_.client(), "POST /auth/enable", kInsecurePeers);
+  ASSERT_TRUE(cluster_.wait_until_equal());
+  for (Node* node : voters_) node->terminate();
+  ASSERT_NO_FATAL_FAILURE(recover(first_));
+  first_.start();
+  ASSERT_TRUE(first_.logs("keeps its peer port closed"));
+  for (Node* node : {&second_, &third_}) node->start();
+  for (Node* node : {&second_, &third_}) expect_refusal(*node, "cluster was replaced");
+  EXPECT_TRUE(takes_write(first_, "new"));
 }
 
 TEST_F(Split, SecondRecoveryOfOneClusterDoesNotStart) {
