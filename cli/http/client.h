@@ -121,7 +121,7 @@ class Client {
   std::string leader_;          // its endpoint, until a large write was sent there
   std::uint64_t revision_ = 0;  // the newest revision in any reply
   std::optional<WriteSession> session_;
-  bool changed_something_ = false;  // whether the last write in the session changed data
+  bool may_keep_session_ = false;  // for the next process, after the last write
   std::mutex trace_mutex_;
 };
 

@@ -110,7 +110,7 @@ class Compressed(BackupCase):
         self.ctl("export", "--format", "etcd", "-o", self.path("etcd"))
         self.assertLess(5 * self.path("stored").stat().st_size, self.path("plain").stat().st_size)
         self.assertIn(similar("a").encode(), self.path("etcd").read_bytes())
-        for name, level in (("stored", 7), ("plain", 5), ("etcd", 7)):
+        for name, level in (("stored", 8), ("plain", 5), ("etcd", 8)):
             found = json.loads(self.ctl("snapshot", "inspect", self.path(name), "-o", "json").out)
             self.assertEqual(found["settings"]["feature_level"], level)
             self.assertEqual(self.ctl("export", "--from", self.path(name)).out, wanted)

@@ -70,6 +70,12 @@ TEST_F(KeptSession, WithOutdatedSequenceNumberLosesNoWrites) {
   EXPECT_EQ(cluster_.leader().get("/kv/key")->header("Anchor-Version"), "4");
 }
 
+TEST_F(KeptSession, IsClosedIfItsLastAnswerHasValue) {
+  ASSERT_EQ(put("secret").code, ExitCode::kOk);
+  ASSERT_EQ(put("second", {"--prev"}).code, ExitCode::kOk);
+  EXPECT_FALSE(KeptSessions().take(cluster_[0].status()->at("cluster_id").get<std::string>()));
+}
+
 TEST_F(KeptSession, IsReplacedWhenClosed) {
   ASSERT_EQ(put("first").code, ExitCode::kOk);
   const cli::WriteSession kept = take();

@@ -142,6 +142,23 @@ TEST(PurgeOfDictionaries, ReplacesThemOnlyIfHistoryMayGo) {
   EXPECT_TRUE(node.get("/kv/other/1").value().body == json_value(10'000, 1));
 }
 
+TEST(ChangeOfPrefixes, StaysOutOfLogBelowItsLevel) {
+  const Cluster cluster(1);
+  Node& node = cluster[0];
+  node.start({"--feature-level", "7", "--digest-interval", "1h"});
+  ASSERT_TRUE(cluster.wait_until_ready());
+  expect_ok(node.client(), "PUT /kv/a", "1");
+  const auto before = node.status()->at("commit_index").get<std::uint64_t>();
+  for (int i = 0; i < 10; ++i) {
+    EXPECT_EQ(
+        answer_to(node.client(), "POST /compression/excluded", R"({"add": [{"prefix": "a"}]})")
+            .status,
+        409);
+  }
+  // Servers sometimes add log entries of their own.
+  EXPECT_LT(node.status()->at("commit_index").get<std::uint64_t>(), before + 5);
+}
+
 TEST(Shrinking, DefragmentReturnsSpaceOfDeletedValues) {
   Cluster cluster(1);
   ASSERT_TRUE(cluster.start());

@@ -31,6 +31,16 @@ std::uint64_t feature_level_requested(const RequestBody& body) {
   return change == nullptr ? 1 : kv::feature_level_in(change->values);
 }
 
+// Such a command must stay out of the log: programs of version 0.5.0 could not replay a backup
+// that has it.
+bool is_unknown_at_level(const RequestBody& body, const kv::Settings& settings) {
+  const auto* command = std::get_if<kv::Command>(&body);
+  const auto* change =
+      command == nullptr ? nullptr : std::get_if<kv::ChangeCompression>(&command->body);
+  return change != nullptr && change->changes_single_prefixes() &&
+         !settings.has(kv::Capability::kPrefixChanges);
+}
+
 }  // namespace
 
 // Returns whether another request may be accepted. Some room is reserved for requests that may end
@@ -85,6 +95,10 @@ bool ClientRequests::add(const ReplicaState& replica, const ClientRequest& input
   }
   if (auto refused = refuse_feature_level(replica, feature_level_requested(input.body))) {
     reply(input.id, WriteApplied{*std::move(refused)}, now);
+    return false;
+  }
+  if (is_unknown_at_level(input.body, replica.store.settings())) {
+    reply(input.id, WriteApplied{kv::InvalidCommand{}}, now);
     return false;
   }
   if (std::holds_alternative<AcquireLock>(input.body) ||

@@ -4,7 +4,7 @@ key, and then renews these Secrets one by one. Version 0.5 cannot read a directo
 */}}
 {{- define "anchor.trustsAllSecrets" -}}
 {{- $tls := .Values.tls -}}
-{{- $isOld := regexMatch "^v?0\\.5\\." (.Values.image.tag | default "") -}}
+{{- $isOld := regexMatch "^v?0\\.[0-5]([^0-9]|$)" (.Values.image.tag | default "") -}}
 {{- if and $tls.issuerRef (not $tls.secretName) (not $isOld) }}yes{{ end -}}
 {{- end }}
 
