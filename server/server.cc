@@ -1,6 +1,7 @@
 #include "server/server.h"
 
 #include <algorithm>
+#include <csignal>
 #include <iostream>
 #include <iterator>
 #include <utility>
@@ -441,7 +442,9 @@ void Server::close() {
   // Without the loop's handlers, a reload would end the process, and a stop might be lost.
   hold_back_hangups();
   signals_.reset();
+  std::signal(SIGHUP, SIG_IGN);
   if (starts_again_) end_on_stop_signals(EarlyEnd::kStopped);
+  if (is_stop_limited()) starts_again_ = false;
   tls_.stop();
   tick_timer_.stop();
   sampler_.stop();

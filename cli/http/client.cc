@@ -323,9 +323,8 @@ Reply Client::write_in_session(HttpRequestOut request, Clock::time_point deadlin
     move_to_front(std::exchange(leader_, {}));
   auto reply = send_until(std::move(request), deadline);
   const std::uint64_t revision = reply ? number_header(*reply, "Anchor-Revision").value_or(0) : 0;
-  // If the write changed nothing, the next process could not recognise an outdated reply. And the
-  // servers keep a session's last answer, whose values a purge must be able to remove.
-  may_keep_session_ = revision > revision_ && !reply->body.contains(R"("value")");
+  changed_something_ = revision > revision_;
+  answer_has_values_ = reply && reply->body.contains(R"("value")");
   revision_ = std::max(revision_, revision);
   if (!reply && reply.error().code == ExitCode::kUnknown) {
     // It is unknown whether the sequence number was used.
@@ -427,7 +426,10 @@ void Client::close_session() {
 }
 
 Client::~Client() {
-  if (options_.session_scope && session_ && may_keep_session_ && kept_sessions_.put_back(*session_))
+  // If the last write changed nothing, the next process could not recognise an outdated reply. And
+  // the servers keep a session's last answer, whose values a purge must be able to remove.
+  if (options_.session_scope && session_ && changed_something_ && !answer_has_values_ &&
+      kept_sessions_.put_back(*session_))
     return;
   close_session();
 }

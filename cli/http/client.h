@@ -121,7 +121,8 @@ class Client {
   std::string leader_;          // its endpoint, until a large write was sent there
   std::uint64_t revision_ = 0;  // the newest revision in any reply
   std::optional<WriteSession> session_;
-  bool may_keep_session_ = false;  // for the next process, after the last write
+  bool changed_something_ = false;  // whether the last write in the session changed data
+  bool answer_has_values_ = false;  // of that write
   std::mutex trace_mutex_;
 };
 

@@ -169,9 +169,9 @@ Done check_kept_history(const Context& context) {
 Done await_retired_dictionaries(bool may_compact, const Context& context) {
   constexpr Duration kPause = 250ms;
   // Several times as long as the leader keeps a dictionary for writes that are on their way.
-  constexpr Duration kPatience = 60s;
+  constexpr Duration kRewritePatience = 60s;
   std::uint64_t least_left = UINT64_MAX;
-  for (Duration waited{}; waited < kPatience; waited += kPause) {
+  for (Duration waited{}; waited < kRewritePatience; waited += kPause) {
     const auto state = ask_json(context.client, {.target = "/compression"});
     if (!state) return std::unexpected(state.error());
     const auto& dictionaries = list_in(*state, "dictionaries");
@@ -231,10 +231,6 @@ void add_copies_in_state(Json& copies, const Json& first, bool replaced) {
              replaced ? "strings of the values that existed when the purge began, or later"
                       : "strings that stood in many values");
   }
-  // A server of version 0.5.0 does not search its sessions.
-  if (number_in(first, "sessions") > 0 && !first.contains("sessions_with_values"))
-    add_copy(copies, "sessions",
-             "the last answer of each open session, if it has returned a value");
 }
 
 // `replaced` says whether the dictionaries were replaced.
@@ -279,14 +275,25 @@ void print_purge(const Json& members, const Json& copies, const Context& context
 std::vector<Failure> failures_of(const Json& members) {
   std::vector<std::string> failed;
   std::set<std::string> sessions;
+  bool are_searched = false;
+  bool has_sessions = false;
   for (const Json& member : members) {
     if (member.contains("error")) failed.push_back(text_in(member, "node_id"));
     for (const Json& id : list_in(member, "sessions_with_values")) sessions.insert(id.dump());
+    are_searched |= member.contains("sessions_with_values");
+    has_sessions |= number_in(member, "sessions") > 0;
   }
   std::vector<Failure> failures;
   if (!failed.empty()) {
     failures.push_back({ExitCode::kFailed, "not purged: " + io::some_names(failed),
                         "remove the cause, and repeat the command"});
+  }
+  if (has_sessions && !are_searched) {
+    failures.push_back(
+        {ExitCode::kFailed,
+         "servers of version 0.5.0 cannot tell whether the last answer of a session has a deleted "
+         "value",
+         "upgrade the servers, or let the sessions expire; then repeat the command"});
   }
   if (!sessions.empty()) {
     failures.push_back({ExitCode::kFailed,

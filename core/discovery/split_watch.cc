@@ -75,7 +75,8 @@ std::vector<std::string> SplitWatch::take_questions(
     for (const auto& [address, id] : own.members) {
       if (!is_connected(id)) wanted.insert(address);
     }
-    if (old_ && own.members.empty() && is_restored_from(own.cluster_id, old_->cluster_id)) {
+    if (old_ && own.members.empty() && is_restored_from(own.cluster_id, old_->cluster_id) &&
+        std::ranges::count(old_->members.members, own.address, &raft::Member::address) > 0) {
       for (const raft::Member& member : old_->members.members) wanted.insert(member.address);
       wanted.erase(own.address);
     }

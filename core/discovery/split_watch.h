@@ -67,8 +67,8 @@ class SplitWatch {
   static Own own_of(const raft::Raft& raft, std::string address, bool expects_founders,
                     bool holds_data);
 
-  // Call if this server was restored or recovered from that cluster, at a member's address. While a
-  // restored server is alone, it asks the old members regularly: their calls may not reach it.
+  // Call if this server was restored or recovered from that cluster. While a restored server is
+  // alone at a member's address, it asks the old members regularly: their calls may not reach it.
   void set_old_cluster(MemberStanding old) { old_ = std::move(old); }
   // Call when the server at the address claims to belong to a successor.
   void suspect(const std::string& address);

@@ -148,11 +148,8 @@ Plan with_old_cluster(Plan plan, const Result<MemberStanding>& old, const Option
                   options.dir + "/old-members: " + old.error().message +
                       ". Make sure that the old servers are stopped, and delete the file");
   }
-  if (std::ranges::count(old->members.members, options.self.address, &raft::Member::address) > 0) {
+  if (std::ranges::count(old->members.members, options.self.address, &raft::Member::address) > 0)
     plan.next = ResumeCopy{*old};
-  } else {
-    plan.steps.push_back(kForgetOldCluster);
-  }
   return plan;
 }
 

@@ -46,7 +46,6 @@ enum class Step : std::uint8_t {
   // Removes the proposal and the token. If the member's files are lost later, these must not decide
   // how the server begins.
   kForgetRequests,
-  kForgetOldCluster,
   kStoreJoinToken,
   // The first start creates the cluster of an unused copy. It stores whether that cluster accepts
   // hosts, which the certificate decides.

@@ -347,6 +347,10 @@ bool PeerLink::return_reply(const Bytes& frame) {
   constexpr std::uint64_t kOwnCallMs = 100;
   if (connection_ == nullptr || !sent_something_ || !queue_.empty()) return false;
   if (uv_now(context_.port.loop()) - called_at_ms_ >= kOwnCallMs) return false;
+  // Forwarded requests cannot take that way, so replies must not hide that they are held up.
+  constexpr Duration kHeldUp = 500ms;
+  const auto oldest = connection_->unanswered_since();
+  if (oldest && steady_instant() - *oldest > kHeldUp) return false;
   PeerReception* reception = connection_->reception();
   return reception != nullptr && reception->return_reply(frame);
 }

@@ -27,6 +27,7 @@ void end_overdue_stop(int /*signal*/) {
   ::_exit(kExitFailed);
 }
 
+std::atomic<bool> stop_has_begun = false;
 // The handler of the loop, which is the same for each signal.
 std::atomic<void (*)(int)> loops_handler = nullptr;
 
@@ -38,9 +39,13 @@ void limit_stop_and_tell_loop(int signal) {
 }  // namespace
 
 void limit_stop() {
+  if (stop_has_begun.exchange(true)) return;
   std::signal(SIGALRM, end_overdue_stop);
-  const unsigned left = ::alarm(static_cast<unsigned>(kLongestStop.count()));
-  if (left != 0) ::alarm(left);
+  ::alarm(static_cast<unsigned>(kLongestStop.count()));
+}
+
+bool is_stop_limited() {
+  return stop_has_begun;
 }
 
 void limit_stop_from(int signal) {

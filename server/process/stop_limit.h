@@ -15,8 +15,10 @@ inline constexpr Duration kLongestHandOver = 12s;
 // Ends the process kLongestStop after the first call. Like a crash, that loses no acknowledged
 // write.
 void limit_stop();
-// Lets the signal do that, even if a stalled disk blocks the loop. Requires: the loop has begun to
-// watch the signal, and this was not called for it since.
+// Returns whether limit_stop() was called, perhaps by a signal that the loop has not seen.
+bool is_stop_limited();
+// Lets the signal call limit_stop(), even if a stalled disk blocks the loop. Requires: the loop has
+// begun to watch the signal, and this was not called for it since.
 void limit_stop_from(int signal);
 
 }  // namespace anchor::server

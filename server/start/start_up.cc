@@ -101,8 +101,6 @@ class Starter {
       case kForgetRequests:
         if (auto removed = directory_.remove_file(io::kFoundingFile); !removed) return removed;
         return directory_.remove_file(io::kJoiningFile);
-      case kForgetOldCluster:
-        return directory_.remove_file(io::kOldMembersFile);
       case kStoreJoinToken:
         return store_join_token(directory_, plan);
       case kStoreAcceptsHosts:

@@ -72,7 +72,7 @@ TEST_F(KeptSession, WithOutdatedSequenceNumberLosesNoWrites) {
 
 TEST_F(KeptSession, IsClosedIfItsLastAnswerHasValue) {
   ASSERT_EQ(put("secret").code, ExitCode::kOk);
-  ASSERT_EQ(put("second", {"--prev"}).code, ExitCode::kOk);
+  EXPECT_TRUE(put("second", {"--prev"}).out.contains("secret"));
   EXPECT_FALSE(KeptSessions().take(cluster_[0].status()->at("cluster_id").get<std::string>()));
 }
 

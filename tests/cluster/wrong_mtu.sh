@@ -103,7 +103,13 @@ expect_recovery() {
 case $3 in
   to_leader)
     start_cluster 3
+    url=10.9.0.${followers[0]}:8001
+    lease=$(curl -fsS -X POST "$url/lease?ttl=5s" | jq .id)
     block "$leader" "${followers[@]}"
+    # Renewals would wait behind this write, so the lease must last until there is a new leader.
+    writes "${followers[0]}" &>/dev/null || true
+    await follows_other_than "${followers[0]}" "$leader"
+    curl -fsS -X POST "$url/lease/$lease/keepalive" >/dev/null || fail "the lease has expired"
     expect_replacement
     ;;
   from_leader)
