@@ -8,12 +8,10 @@ namespace anchor::cli::backup {
 namespace {
 
 // Returns why the operator may expect access control; empty if there is no reason.
-std::string contrast_of(const RestoredAccess& access, const Source& source,
-                        raft::ClusterId cluster_id) {
+std::string contrast_of(const RestoredAccess& access, const Result<bool>& later) {
+  if (later && *later) return "but it was on later";
   if (access.was_on) return "but it was on earlier";
-  const auto later = access.is_newest ? false : source.ends_with_access_control(cluster_id);
-  if (!later) return "and whether it was on later is unknown (" + later.error().cause + ")";
-  if (*later) return "but it was on later";
+  if (!later) return "and whether it was on later is unknown (" + later.error().message + ")";
   return access.has_users ? "although it has users" : "";
 }
 
@@ -34,7 +32,15 @@ RestoredAccess access_of(const Replay& replay, const Catalog& catalog, const Poi
           .may_lack_changes = point.revision && ends_span && replay.index() < last_index};
 }
 
-void warn_of_access(const RestoredAccess& access, const Source& source, raft::ClusterId cluster_id,
+Result<bool> drops_access_control(const RestoredAccess& access, const Source& source,
+                                  raft::ClusterId cluster_id) {
+  if (access.is_on || access.is_newest) return false;
+  const auto later = source.ends_with_access_control(cluster_id);
+  if (!later) return failure(later.error().cause);
+  return *later;
+}
+
+void warn_of_access(const RestoredAccess& access, const Result<bool>& drops,
                     const Context& context) {
   if (access.has_users) {
     print_warning(
@@ -48,7 +54,7 @@ void warn_of_access(const RestoredAccess& access, const Source& source, raft::Cl
         "control and settings may be missing",
         context);
   }
-  const std::string contrast = access.is_on ? "" : contrast_of(access, source, cluster_id);
+  const std::string contrast = access.is_on ? "" : contrast_of(access, drops);
   if (contrast.empty()) return;
   print_warning("access control is off in the restored cluster, " + contrast +
                     ". Anyone who reaches it can read and change all keys: switch it on before "

@@ -16,8 +16,12 @@ struct RestoredAccess {
 
 RestoredAccess access_of(const Replay& replay, const Catalog& catalog, const Point& point);
 
-// May replay the end of the backup, so call it when the restored state has been freed.
-void warn_of_access(const RestoredAccess& access, const Source& source, raft::ClusterId cluster_id,
+// Returns whether the restored state lacks the access control that the backup ends with. May replay
+// the end of the backup, so call it when the restored state has been freed.
+Result<bool> drops_access_control(const RestoredAccess& access, const Source& source,
+                                  raft::ClusterId cluster_id);
+// `drops` is the result of that function.
+void warn_of_access(const RestoredAccess& access, const Result<bool>& drops,
                     const Context& context);
 
 }  // namespace anchor::cli::backup

@@ -1,6 +1,8 @@
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
 #include <future>
+#include <system_error>
 #include <utility>
 
 #include "cli/agent/agent.h"
@@ -285,12 +287,15 @@ class BackupRestoreVerb final : public BackupReaderVerb {
         .required();
     cluster_.declare_member(arguments);
     cluster_.declare_revision_gap(arguments);
+    arguments.flag("--without-access-control",
+                   "accept a point from before access control was switched on", accepts_open_);
   }
   Result<void> check(const GlobalOptions&) const override { return cluster_.check(); }
   ExitCode run(const Context& context) const override;
 
  private:
   backup::Point point_;
+  bool accepts_open_ = false;
   NewCluster cluster_;
 };
 
@@ -316,9 +321,23 @@ ExitCode BackupRestoreVerb::run(const Context& context) const {
   const Predecessor old{cluster_id, replay->meta().configuration};
   const auto written = cluster.write(std::move(*replay).take_store(), old);
   if (!written) return report(written.error(), context);
+  const Result<bool> drops = backup::drops_access_control(access, *source, cluster_id);
+  if (drops.value_or(false) && !accepts_open_) {
+    // The memory may not hold both states, so this is known only now. The directory was empty.
+    std::error_code ignored;
+    for (const auto& entry : std::filesystem::directory_iterator(cluster.directory, ignored))
+      std::filesystem::remove_all(entry.path(), ignored);
+    return report(
+        Failure{
+            ExitCode::kFailed,
+            "access control was switched on only after revision " + std::to_string(revision) +
+                ", so anyone could read and change the restored keys; nothing was restored",
+            "add --without-access-control, and switch it on before clients can reach the server"},
+        context);
+  }
   description.update(*written);
   print_new_cluster(description, context);
-  warn_of_access(access, *source, cluster_id, context);
+  warn_of_access(access, drops, context);
   return ExitCode::kOk;
 }
 

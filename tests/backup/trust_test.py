@@ -187,12 +187,12 @@ class Rights(BackupCase):
         self.start_agent().catch_up()
         self.processes[0].kill()
 
-    def restored(self, revision):
+    def restored(self, revision, *options):
         """Returns the restore's warnings, and the status of a read without credentials."""
         agent = self.start_agent()
         agent.catch_up()
         self.assertEqual(agent.stop(), 0)
-        restored, server = self.restore("--revision", revision)
+        restored, server = self.restore("--revision", revision, *options)
         self.assertEqual(restored["restored_revision"], revision)
         return restored["error"], ask(server.port, "GET", "/kv/secret")[0]
 
@@ -208,9 +208,20 @@ class Rights(BackupCase):
         self.assertEqual(status, 401)
         self.assertNotIn("access control is off", said)
         for revision, contrast in ((early, "was on later"), (opened, "was on earlier")):
-            said, status = self.restored(revision)
+            said, status = self.restored(revision, "--without-access-control")
             self.assertEqual(status, 200)
             self.assertIn(contrast, said)
+
+    def test_revision_from_before_access_control_needs_a_flag(self):
+        early = self.put("secret", "0")
+        self.put("secret", "1")
+        self.protect()
+        self.put("secret", "2")
+        self.assertEqual(self.restored(early, "--without-access-control")[1], 200)
+        member = ["--dir", self.path("refused"), "--id", "a", "--advertise", "127.0.0.1:9001"]
+        refusal = self.from_backup("backup", "restore", "--revision", early, *member, code=1)
+        self.assertIn("--without-access-control", refusal.error)
+        self.assertEqual(list(self.path("refused").iterdir()), [])
 
     def test_damage_after_the_revision_is_a_warning(self):
         revision = self.put("secret", "1")
