@@ -9,9 +9,9 @@ namespace {
 
 // Returns why the operator may expect access control; empty if there is no reason.
 std::string contrast_of(const RestoredAccess& access, const Result<bool>& later) {
-  if (later && *later) return "but it was on later";
   if (access.was_on) return "but it was on earlier";
   if (!later) return "and whether it was on later is unknown (" + later.error().message + ")";
+  if (*later) return "but it was on later";
   return access.has_users ? "although it has users" : "";
 }
 

@@ -105,11 +105,14 @@ SplitWatch::Finding SplitWatch::judge_listing(const Own& own, const std::string&
   const auto listed = std::ranges::find(other.members.members, own.address, &raft::Member::address);
   if (listed == other.members.members.end()) return {};
   const bool has_founded = own.is_lone_founder && listed->id == own.id;
-  // The id alone is not enough: a cluster that version 0.5.0 has recovered looks restored too.
-  const bool was_restored = old_ && is_restored_from(own.cluster_id, other.cluster_id);
+  // A cluster that version 0.5.0 has recovered has the id of a restored one, so the id suffices
+  // only for a lone server. That case covers a restore with etcd's tools, which notes no old
+  // cluster.
+  const bool was_restored =
+      (old_ || own.members.empty()) && is_restored_from(own.cluster_id, other.cluster_id);
   if (!has_founded && !was_restored) return {};
-  const Yield yield{has_founded ? Yield::Cause::kFoundedMember : Yield::Cause::kRestoredMember,
-                    address, listed->id};
+  Yield yield{has_founded ? Yield::Cause::kFoundedMember : Yield::Cause::kRestoredMember, address,
+              listed->id};
   // No client loses anything, and the other cluster may lack a leader because it lacks this member.
   if (has_founded && !own.holds_data) return yield;
   const raft::Member* leader = other.leader ? other.members.find(*other.leader) : nullptr;

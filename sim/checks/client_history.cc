@@ -101,8 +101,13 @@ void History::returned(OperationId id, const Outcome& outcome, Instant now) {
 // A write that changed something reports its revision, which identifies its entry. For identical
 // commands without effect, any entry with the same result explains the answer.
 void History::check_write(const Operation& operation, const kv::CommandResult& result) {
-  const auto& session = std::get<kv::Command>(operation.request).session;
-  if (session) check_session(*session, result);
+  const auto& command = std::get<kv::Command>(operation.request);
+  // A server refuses this command by itself until it has applied the raise of the level.
+  const auto* rules = std::get_if<kv::ChangeCompression>(&command.body);
+  if (rules != nullptr && rules->changes_single_prefixes() &&
+      std::holds_alternative<kv::InvalidCommand>(result))
+    return;
+  if (command.session) check_session(*command.session, result);
   const std::vector<raft::Index>& positions = cluster_.positions(operation.command);
   check_linearizable(!positions.empty(), "a write was acknowledged but is not committed");
   const auto explains = [&](raft::Index index) {

@@ -36,7 +36,9 @@ TEST(CoreDump, AnchorctlLeavesNoneAndDoesNotLimitItsCommand) {
   const std::string output = cluster.path_of("output");
   const std::string script =
       R"sh(cd "$1"; ulimit -c "$(ulimit -Hc)"; "$2" --endpoints "$3" run --env app/ -- )sh"
-      R"sh(sh -c 'cat /proc/self/coredump_filter; kill -ABRT "$(cat pid)"' & )sh"
+      R"sh(sh -c 'cat /proc/self/coredump_filter; )sh"
+      R"sh(until [ -s pid ]; do sleep 0.1; done; )sh"
+      R"sh(while kill -ABRT "$(cat pid)" 2>/dev/null; do sleep 0.1; done' & )sh"
       R"sh(echo $! >pid; wait $!; echo "code $?")sh";
   Process shell({"-c", script, "sh", cluster.path_of(""), program_path("anchorctl"),
                  cluster[0].http_address()},

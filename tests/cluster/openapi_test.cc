@@ -214,6 +214,9 @@ class OpenApi : public testing::Test {
   // Sends requests to a leader whose followers store nothing, and then do not respond.
   void walk_without_quorum() {
     Node& leader = cluster_.leader();
+    // Some writes do not reach the log below their level.
+    expect_ok(leader.client(), "PUT /settings", R"({"feature_level": 8})");
+    ASSERT_TRUE(cluster_.wait_until_equal());
     for (Node* other : cluster_.others(leader)) other->disk().delay_syncs(std::chrono::hours(1));
     walk(leader, kWithSlowDisks, Pace::kConcurrent);
     for (Node* other : cluster_.others(leader)) other->pause();

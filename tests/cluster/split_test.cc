@@ -148,7 +148,7 @@ TEST_F(Split, OldClusterYieldsToRecoveredServerWhosePeerPortIsClosed) {
   const TestUser root = add_root(first_);
   for (Node* node : voters_) node->access().authorization = root.bearer;
   expect_ok(first_.client(), "POST /auth/enable", kInsecurePeers);
-  ASSERT_TRUE(cluster_.wait_until_equal());
+  for (Node* node : voters_) ASSERT_TRUE(takes_write(*node, "old"));
   for (Node* node : voters_) node->terminate();
   ASSERT_NO_FATAL_FAILURE(recover(first_));
   first_.start();

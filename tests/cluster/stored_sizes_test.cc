@@ -68,7 +68,7 @@ TEST_F(StoredSizes, ExcludedValuesExpandAndTheirPrefixIsHiddenFromViewers) {
   const std::string shown = run(viewer_, {"compression"}).out;
   EXPECT_TRUE(shown.contains("(3 that you may not read)") && !shown.contains("orders")) << shown;
   const std::string events = answer_to(cluster_[0].client_as(viewer_.bearer), "GET /events").body;
-  EXPECT_TRUE(events.contains("root requests PUT /compression/excluded prefixes=3")) << events;
+  EXPECT_TRUE(events.contains("root requests POST /compression/excluded added=1")) << events;
 }
 
 TEST_F(StoredSizes, NamedCompactionFreesRetiredDictionary) {

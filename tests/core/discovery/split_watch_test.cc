@@ -71,6 +71,8 @@ TEST_F(SplitWatchTest, RestoredServerYieldsToLeaderThatListsItsAddress) {
   become_alone(successor_id(kOld, 1), false);
   own_.id = raft::ServerId("renamed");
   own_.holds_data = false;
+  EXPECT_EQ(yields("b:1", old_cluster(kB)), Cause::kRestoredMember);
+  own_.members.emplace("x:1", kB);
   EXPECT_FALSE(yields("b:1", old_cluster(kB))) << "version 0.5.0 may have recovered this cluster";
   watch_.set_old_cluster(old_cluster(std::nullopt));
   EXPECT_EQ(yields("b:1", old_cluster(kB)), Cause::kRestoredMember);

@@ -63,7 +63,7 @@ const std::vector<Row> kTable{
     {"db salvaged yielded",                  "force",           "identity: delete dir/yielded"},
     // A restored or recovered directory
     {"db intact new old-here",               "",                "lock count forget ask-old"},
-    {"db intact new old-elsewhere",          "",                "lock count forget drop resume"},
+    {"db intact new old-elsewhere",          "",                "lock count forget resume"},
     {"db intact new old-unreadable",         "",                "storage: delete the file"},
     {"db intact old-here",                   "",                "lock count forget resume"},
     {"db intact old-unreadable",             "",                "lock count forget resume"},
@@ -217,7 +217,7 @@ Plan plan_for(const Row& row) {
 // A refusal's message is shortened to `part` if it contains that.
 std::string text_of(const Plan& plan, const std::string& part) {
   constexpr std::array kSteps{"replace",      "lock",  "note",   "unnote", "complete", "mend",
-                              "begin-repair", "count", "forget", "drop",   "token",    "hosts"};
+                              "begin-repair", "count", "forget", "token",  "hosts"};
   constexpr std::array kNext{"",       "load-",  "again", "resume",    "ask-old",
                              "repair", "create", "join",  "take-over", "force"};
   constexpr std::array kLoads{"member", "salvaged", "etcd"};
