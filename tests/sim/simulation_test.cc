@@ -25,9 +25,9 @@ std::string what(const SimulationResult& result) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0x2b2883a52796bd86, 0xce8cb4e6d9fec9e5,
-                                                    0xcdfd7502c460df9a, 0xf3c7ab1bc8ae3369,
-                                                    0xb7f5931dce8ac084};
+  constexpr std::array<std::uint64_t, 5> kHashes = {0xd2cf264aa3c8f54b, 0xe4b303cd96094fe0,
+                                                    0x30cbbdd34ceeaa34, 0xeb457321cfb65a95,
+                                                    0x5ed34ccc5a4e9c50};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }
