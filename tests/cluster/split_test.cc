@@ -43,7 +43,7 @@ class Split : public Membership {
     ASSERT_EQ(restored.code, cli::ExitCode::kOk) << restored.error;
   }
   static void recover(const Node& node, Words words = {}) {
-    const std::string directory = node.data_directory();
+    const std::string& directory = node.data_directory();
     words.insert(words.begin(), {"recover", "--keep", directory, "--yes", "--timeout", "1s"});
     const auto recovered = cli::run_cli(words);
     ASSERT_EQ(recovered.code, cli::ExitCode::kOk) << recovered.error;

@@ -323,12 +323,13 @@ func wrongMTU(toLeader bool) scenario {
 		pause := servers.longestPause(others, c)
 		return finish().add("", figures{"failover": pause.Seconds()})
 	}
-	// `try` reports no pause unless a server fails, so the prediction is whether another one leads.
+	// The failover of `try` ends with any write, so the prediction is whether an election is in time.
 	predict := func(c condition, _ figures, try simulator) figures {
-		sides := choose(toLeader, "n2,n3 from n1", "n1 from n2,n3")
+		sides := choose(toLeader, "n1,n2,n3 from leader", "leader from others")
 		const at, limit = 6 * time.Second, 15 * time.Second
-		f := try(at+limit, "--line", "elect n1",
+		f := try(at+limit,
 			"--line", fmt.Sprint(simulated(at), " cut ", sides, " one-way above-bytes ", mtu))
+		delete(f, "failover")
 		return f.add("", figures{"replaced": f["elections"]})
 	}
 	return scenario{measure: measure, predict: predict,
