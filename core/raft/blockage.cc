@@ -13,18 +13,10 @@ namespace {
 // Returns whether blocked paths keep this server from a quorum of the voters that answer it.
 template <typename Answers>
 bool is_blocked_from_quorum(const State& state, const Answers& answers) {
-  const auto is_blocked = [&](const ServerId& id) {
-    return state.blocked_paths.is_blocked(id, state.now);
-  };
   const auto is_open = [&](const ServerId& id) {
-    return id == state.self.id || (!is_blocked(id) && answers(id));
+    return id == state.self.id || (!state.is_blocked(id) && answers(id));
   };
-  const Configuration& configuration = state.configuration();
-  const auto is_blocked_voter = [&](const Member& member) {
-    return is_blocked(member.id) && configuration.is_voter(member.id);
-  };
-  return std::ranges::any_of(configuration.members, is_blocked_voter) &&
-         !is_quorum(configuration, is_open);
+  return state.has_blocked_voter() && !is_quorum(state.configuration(), is_open);
 }
 
 // Returns whether the follower says that it has open paths to a quorum. A follower that answers no
@@ -32,7 +24,7 @@ bool is_blocked_from_quorum(const State& state, const Answers& answers) {
 bool could_lead(const State& state, const Progress& progress) {
   if (!state.configuration().is_voter(progress.peer.id) || progress.being_repaired) return false;
   const auto is_reachable = [&](const ServerId& id) {
-    return id != state.self.id || !state.blocked_paths.is_blocked(progress.peer.id, state.now);
+    return id != state.self.id || !state.is_blocked(progress.peer.id);
   };
   if (!is_quorum(state.configuration(), is_reachable)) return false;
   const Fitness* fitness = state.measurements.fitness(progress.peer.id, state.now);
@@ -53,7 +45,7 @@ std::optional<Instant> forwards_held_up_since(const State& state, const Leader& 
   std::optional<Instant> since;
   for (const auto& [id, progress] : leader.followers) {
     const bool is_silent = progress.last_heard - progress.data_heard > progress.timeout;
-    if (progress.answers(state.now) && (is_silent || state.blocked_paths.is_blocked(id, state.now)))
+    if (progress.answers(state.now) && (is_silent || state.is_blocked(id)))
       since = std::min(since.value_or(state.now), progress.data_heard);
   }
   return since;
@@ -70,21 +62,15 @@ void notice_stuck_followers(State& state, const Leader& leader) {
 }
 
 bool yields_to_blockage(State& state, Leader& leader) {
-  // After the paths are repaired, their findings end at different times. A follower then looks
-  // better than this leader for a moment, so only a fresh finding counts.
-  constexpr Duration kFresh = 3s;
   // A follower learns of a finding with its next ping, and this leader learns with its own next
   // ping whether that follower still reaches a quorum.
   constexpr Duration kTwoPings = 2600ms;
-  const auto is_fresh = [&](const auto& each) {
-    return state.blocked_paths.is_blocked(each.first, state.now, kFresh);
-  };
   const auto answers = [&](const ServerId& id) { return leader.follower(id)->answers(state.now); };
   if (!is_blocked_from_quorum(state, answers)) {
     leader.blocked_since.reset();
     return false;
   }
-  if (!leader.blocked_since && std::ranges::any_of(leader.followers, is_fresh))
+  if (!leader.blocked_since && state.has_blocked_voter(BlockedPaths::kFresh))
     leader.blocked_since = state.now;
   if (!leader.blocked_since || state.now < *leader.blocked_since + kTwoPings + state.timeout)
     return false;

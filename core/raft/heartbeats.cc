@@ -109,17 +109,14 @@ void handle_pong(State& state, const Role& role, const Message& message, const P
 
 Fitness own_fitness(const State& state) {
   const Measurements& measured = state.measurements;
-  const auto is_blocked = [&](const ServerId& id) {
-    return state.blocked_paths.is_blocked(id, state.now);
-  };
   const Duration distance = quorum_delay(state, [&](const ServerId& id) {
     if (id == state.self.id) return Duration();
-    const bool answers = measured.fitness(id, state.now) != nullptr && !is_blocked(id);
+    const bool answers = measured.fitness(id, state.now) != nullptr && !state.is_blocked(id);
     return answers ? measured.link(id)->round_trip.peak(state.now) : Fitness::kLongest;
   });
   const auto unreached = std::ranges::count_if(
       state.configuration().voters,
-      [&](const ServerId& id) { return measured.is_silent(id) || is_blocked(id); });
+      [&](const ServerId& id) { return measured.is_silent(id) || state.is_blocked(id); });
   return {.priority = state.options.leader_priority,
           .lag = std::min(measured.lag(), Fitness::kLongest),
           .sync_time = state.writes.sync_time().peak(state.now),

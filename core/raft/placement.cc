@@ -128,11 +128,7 @@ std::optional<Advantage> advantage_of(const State& state, const Leader& leader,
                                       const Fitness& other) {
   const Options& options = state.options;
   // The clients of a follower behind a blocked path cannot write.
-  const auto is_blocked = [&](const ServerId& id) {
-    return state.blocked_paths.is_blocked(id, state.now);
-  };
-  if (std::ranges::any_of(state.configuration().voters, is_blocked) &&
-      other.unreached < own_fitness(state).unreached)
+  if (state.has_blocked_voter() && other.unreached < own_fitness(state).unreached)
     return Advantage::kPaths;
   const Duration lag = state.measurements.lag();
   // Some timers of a starved process are on time by chance. That must not undo the count so far.
@@ -228,7 +224,7 @@ void hand_over_if_outdone(State& state, Leader& leader) {
   const Progress* rival = best_rival(state, leader);
   const Fitness* fitness = rival != nullptr ? fitness_of(state, *rival) : nullptr;
   const auto advantage = fitness != nullptr ? advantage_of(state, leader, *fitness) : std::nullopt;
-  leader.outdone = advantage ? leader.outdone + 1 : std::max(leader.outdone - 1, 0);
+  leader.outdone = std::clamp(leader.outdone + (advantage ? 1 : -1), 0, kPatience);
   leader.was_starved =
       leader.outdone > 0 && (leader.was_starved || advantage == Advantage::kProcessor);
   if (leader.outdone <= 1) leader.distance_in_doubt = false;
@@ -236,6 +232,7 @@ void hand_over_if_outdone(State& state, Leader& leader) {
       !is_much_nearer(*fitness, own_distance(state, leader, Queues::kBeforeAllLinks)))
     leader.distance_in_doubt = true;
   if (!advantage || leader.outdone < kPatience) return;
+  if (advantage == Advantage::kPaths && !state.has_blocked_voter(BlockedPaths::kFresh)) return;
   leader.outdone = 0;
   leader.was_starved = false;
   note_tried(state, rival->peer.id);

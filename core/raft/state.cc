@@ -40,6 +40,12 @@ void State::distrust_state(Index index) {
   writes.hard_state_changed();
 }
 
+bool State::has_blocked_voter(Duration within) const {
+  return std::ranges::any_of(configuration().members, [&](const Member& member) {
+    return blocked_paths.is_blocked(member.id, now, within) && configuration().is_voter(member.id);
+  });
+}
+
 bool State::may_campaign() const {
   return !removed && !trust.contradicted() && !trust.replaced() && !hard_state.log_end_unknown &&
          std::ranges::any_of(log.configurations_from(commit_index), [&](const auto& each) {

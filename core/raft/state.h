@@ -123,6 +123,10 @@ struct State {
   bool is_member() const { return configuration().has(self); }
   bool is_voter() const { return is_member() && configuration().is_voter(self.id); }
 
+  bool is_blocked(const ServerId& id) const { return blocked_paths.is_blocked(id, now); }
+  // Returns whether the path to any voter has been found blocked within this time.
+  bool has_blocked_voter(Duration within = BlockedPaths::kLasts) const;
+
   // Returns whether this server may campaign: it is a voter in the committed configuration or in a
   // later one in the log. A server that the newest configuration removes still campaigns until that
   // is committed, since it may be the only one that can lead. Its own vote does not count then

@@ -94,6 +94,7 @@ expect_recovery() {
   local n
   await health_has "drops large packets"
   for n; do await own_verdict_has "$n" "drops large packets"; done
+  # A leader that wrongly steps down would do so within this time.
   sleep 5
   [[ $# == 3 || $(status_of "$leader" .term) == "$term" ]] || fail "the leader has not stayed"
   for n; do nsenter "--net=/run/netns/n$n" nft flush ruleset; done

@@ -20,6 +20,8 @@ class BlockedPaths {
   // How long a finding lasts. It is repeated about every six seconds while large messages are sent,
   // so it survives one missing repetition.
   static constexpr Duration kLasts = 15s;
+  // A finding outlasts the repair of its path, so only one that is this fresh replaces a leader.
+  static constexpr Duration kFresh = 3s;
 
   // Call for each Ping and Pong from the peer.
   void heard(const ServerId& id, Instant now);

@@ -53,6 +53,20 @@ TEST(Placement, LeaderStaysAmongEquals) {
   EXPECT_FALSE(successor_within(leader, 60s, {}));
 }
 
+TEST(Placement, OnlyFreshFindingOfBlockedPathMovesLeadership) {
+  Server leader = make_pinging_leader();
+  const Conditions conditions{.second = {.unreached = 1}};
+  const auto successor_after_finding = [&](Duration time) {
+    leader.step([](Raft& raft) { raft.peer_timed_out(id_of(2)); });
+    return successor_within(leader, time, conditions);
+  };
+  ASSERT_FALSE(successor_within(leader, 6s, conditions));
+  ASSERT_FALSE(successor_after_finding(10s));
+  // The leader's patience ends while the second finding lasts, but the path may be repaired.
+  ASSERT_FALSE(successor_after_finding(14s));
+  EXPECT_EQ(successor_after_finding(2s), 3);
+}
+
 TEST(Placement, SuccessorThatKeepsUpOutranksPriority) {
   Server leader = make_pinging_leader();
   leader.hear(2, Term(), Pong{.fitness = {.priority = 1}});
