@@ -13,10 +13,6 @@ namespace {
 // Maximum addresses that callers can make this server remember or dial in one round.
 constexpr std::size_t kMostSuspects = 16;
 
-bool is_restored_from(raft::ClusterId id, raft::ClusterId old) {
-  return is_successor(id, old) && !is_recovered(id, old);
-}
-
 // Only a bootstrap has its configuration in the first entry (start::kCopyStart). Later ones may
 // only register the founder's addresses; the log shows that until it is compacted.
 bool has_founded_alone(const raft::Raft& raft) {
@@ -57,7 +53,7 @@ void SplitWatch::suspect(const std::string& address) {
 
 void SplitWatch::called_by(const Own& own, raft::ClusterId cluster_id, const std::string& address) {
   if (cluster_id == own.cluster_id) return;
-  if (own.is_lone_founder || is_restored_from(own.cluster_id, cluster_id)) suspect(address);
+  if (own.is_lone_founder || is_restored(own.cluster_id, cluster_id)) suspect(address);
 }
 
 bool SplitWatch::is_due(Instant now) const {
@@ -75,7 +71,7 @@ std::vector<std::string> SplitWatch::take_questions(
     for (const auto& [address, id] : own.members) {
       if (!is_connected(id)) wanted.insert(address);
     }
-    if (old_ && own.members.empty() && is_restored_from(own.cluster_id, old_->cluster_id) &&
+    if (old_ && own.members.empty() && is_restored(own.cluster_id, old_->cluster_id) &&
         std::ranges::count(old_->members.members, own.address, &raft::Member::address) > 0) {
       for (const raft::Member& member : old_->members.members) wanted.insert(member.address);
       wanted.erase(own.address);
@@ -105,12 +101,7 @@ SplitWatch::Finding SplitWatch::judge_listing(const Own& own, const std::string&
   const auto listed = std::ranges::find(other.members.members, own.address, &raft::Member::address);
   if (listed == other.members.members.end()) return {};
   const bool has_founded = own.is_lone_founder && listed->id == own.id;
-  // A cluster that version 0.5.0 has recovered has the id of a restored one, so the id suffices
-  // only for a lone server. That case covers a restore with etcd's tools, which notes no old
-  // cluster.
-  const bool was_restored =
-      (old_ || own.members.empty()) && is_restored_from(own.cluster_id, other.cluster_id);
-  if (!has_founded && !was_restored) return {};
+  if (!has_founded && !is_restored(own.cluster_id, other.cluster_id)) return {};
   Yield yield{has_founded ? Yield::Cause::kFoundedMember : Yield::Cause::kRestoredMember, address,
               listed->id};
   // No client loses anything, and the other cluster may lack a leader because it lacks this member.

@@ -33,7 +33,7 @@ class Raft;
 //   a lone founder     a leader lists this server's id and address              yes
 //   one without data   any member lists this lone founder's id and address      yes
 //
-// A successor is either recovered or restored, so two clusters never yield to each other.
+// No successor is both recovered and restored, so two clusters never yield to each other.
 class SplitWatch {
  public:
   // What this server knows about itself.

@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-// Whoever reaches a peer port that asks for no certificate bypasses access control. So a server of
+// A peer port without client certificates lets any connection bypass access control. So a server of
 // a protected cluster opens such a port only by consent.
 //
 // The setting insecure_peers replicates the consent, and takes it into backups. But a server may

@@ -11,26 +11,35 @@ raft::ClusterId derived_id(raft::ClusterId old, std::uint64_t random) {
   return raft::ClusterId(mix64(mix64(old.value()) ^ lower) << 32 | lower);
 }
 
-// These bits of the lower half are a hash of its other bits in the id of a recovered cluster, and
-// of no restored one. More bits would give two recoveries the same id more often. Fewer would make
-// more of the ids look recovered that version 0.5.0 has chosen without this rule.
-constexpr std::uint64_t kRecoveryBits = 0xfff0'0000;
+// Some bits of the lower half are a hash of its last 20 bits in the id of a recovered cluster, and
+// the inverse of that hash in the id of a restored one. More bits would give two successors the
+// same id more often, and restores are frequent. Fewer would make more of the ids look marked that
+// version 0.5.0 has chosen without this rule.
+struct Mark {
+  std::uint64_t bits;
+  bool is_inverse;
+};
+constexpr Mark kRecovered{.bits = 0xfff0'0000, .is_inverse = false};
+constexpr Mark kRestored{.bits = 0xff00'0000, .is_inverse = true};
 
-std::uint64_t marked_as_recovered(raft::ClusterId old, std::uint64_t random) {
-  const std::uint64_t rest = (random & 0xffff'ffff & ~kRecoveryBits) | 1;
-  return (mix64(old.value() ^ mix64(rest)) & kRecoveryBits) | rest;
+raft::ClusterId marked_id(raft::ClusterId old, std::uint64_t random, Mark mark) {
+  const std::uint64_t hash = mix64(old.value() ^ mix64((random & 0xf'ffff) | 1));
+  return derived_id(old, (random & ~mark.bits) | ((mark.is_inverse ? ~hash : hash) & mark.bits));
+}
+
+raft::ClusterId new_id(raft::ClusterId old, std::uint64_t random, Mark mark) {
+  while (marked_id(old, random, mark) == old) random += 2;
+  return marked_id(old, random, mark);
 }
 
 }  // namespace
 
 raft::ClusterId successor_id(raft::ClusterId old, std::uint64_t random) {
-  while (derived_id(old, random) == old || is_recovered(derived_id(old, random), old)) random += 2;
-  return derived_id(old, random);
+  return new_id(old, random, kRestored);
 }
 
 raft::ClusterId recovered_id(raft::ClusterId old, std::uint64_t random) {
-  const raft::ClusterId id = derived_id(old, marked_as_recovered(old, random));
-  return id != old ? id : derived_id(old, marked_as_recovered(old, random + 2));
+  return new_id(old, random, kRecovered);
 }
 
 bool is_successor(raft::ClusterId id, raft::ClusterId old) {
@@ -38,7 +47,11 @@ bool is_successor(raft::ClusterId id, raft::ClusterId old) {
 }
 
 bool is_recovered(raft::ClusterId id, raft::ClusterId old) {
-  return id != old && id == derived_id(old, marked_as_recovered(old, id.value()));
+  return id != old && id == marked_id(old, id.value(), kRecovered);
+}
+
+bool is_restored(raft::ClusterId id, raft::ClusterId old) {
+  return id != old && id == marked_id(old, id.value(), kRestored);
 }
 
 }  // namespace anchor

@@ -17,7 +17,8 @@ raft::ClusterId recovered_id(raft::ClusterId old, std::uint64_t random);
 // Returns whether `id` is that of a successor of `old`. For two unrelated clusters it returns true
 // with a probability of 1 in 2^32.
 bool is_successor(raft::ClusterId id, raft::ClusterId old);
-// Returns whether `id` is that of a successor that was recovered, and not restored.
+// These tell the kinds of successors apart. Nearly none that version 0.5.0 has made is of either.
 bool is_recovered(raft::ClusterId id, raft::ClusterId old);
+bool is_restored(raft::ClusterId id, raft::ClusterId old);
 
 }  // namespace anchor

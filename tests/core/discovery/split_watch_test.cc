@@ -73,13 +73,20 @@ TEST_F(SplitWatchTest, RestoredServerYieldsToLeaderThatListsItsAddress) {
   own_.holds_data = false;
   EXPECT_EQ(yields("b:1", old_cluster(kB)), Cause::kRestoredMember);
   own_.members.emplace("x:1", kB);
-  EXPECT_FALSE(yields("b:1", old_cluster(kB))) << "version 0.5.0 may have recovered this cluster";
-  watch_.set_old_cluster(old_cluster(std::nullopt));
-  EXPECT_EQ(yields("b:1", old_cluster(kB)), Cause::kRestoredMember);
+  EXPECT_EQ(yields("b:1", old_cluster(kB)), Cause::kRestoredMember) << "it may be a joiner";
   EXPECT_FALSE(yields("b:1", old_cluster(std::nullopt)));
   EXPECT_FALSE(yields("b:1", old_cluster(kA)));
   own_.address = "elsewhere:1";
   EXPECT_FALSE(yields("b:1", old_cluster(kB)));
+}
+
+TEST_F(SplitWatchTest, SuccessorWithoutMarkDoesNotYield) {
+  // Version 0.5.0 has made this id, and may have recovered that cluster.
+  become_alone(raft::ClusterId(17826744911509061637U), false);
+  MemberStanding predecessor = old_cluster(kB);
+  predecessor.cluster_id = raft::ClusterId(77);
+  ASSERT_TRUE(is_successor(own_.cluster_id, predecessor.cluster_id));
+  EXPECT_FALSE(yields("b:1", predecessor));
 }
 
 TEST_F(SplitWatchTest, RestoredServerAsksOldMembersWhileItIsAlone) {
