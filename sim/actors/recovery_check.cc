@@ -222,6 +222,10 @@ void RecoveryCheck::wait_until(const Done& done, Duration longest) {
 bool RecoveryCheck::settled() const {
   const Replica* leader = find_leader();
   if (leader == nullptr || leader->raft().configuration().joint()) return false;
+  // The leader cannot know yet that a path which has just dropped its messages is repaired.
+  if (leader->raft().state().has_blocked_voter(raft::BlockedPaths::kFresh) ||
+      std::get<raft::Leader>(leader->raft().role()).blocked_since)
+    return false;
   const Servers members = core_members();
   for (std::size_t node = 0; node < driver_.size(); ++node) {
     if (!members.has(node)) continue;

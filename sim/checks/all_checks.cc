@@ -184,7 +184,8 @@ void AllChecks::check_transfer(const Node& node, const Output& output) {
 
 // A follower that has installed a snapshot needs the entries after it. Otherwise, on a slow link,
 // it would get one snapshot after another. Only damage lets the leader drop them.
-void AllChecks::check_kept_log(const Node& node, const Output& output) {
+void AllChecks::check_kept_log(const Node& node, const std::vector<Input>& inputs,
+                               const Output& output) {
   const raft::State& state = node.replica->raft().state();
   const auto* leader = std::get_if<raft::Leader>(&node.replica->raft().role());
   if (leader == nullptr || (output.persist && output.persist->rewrites_log)) return;
@@ -199,6 +200,13 @@ void AllChecks::check_kept_log(const Node& node, const Output& output) {
         sent != nullptr && sent->installed ? leader->follower(sent->follower) : nullptr;
     if (progress == nullptr || !progress->replicating() || progress->progressed != state.now)
       continue;
+    // The leader forgets what a follower has acknowledged before a restart.
+    const auto is_of_earlier_boot = [&](const Input& input) {
+      const auto* heard = std::get_if<PeerMessage>(&input);
+      return heard != nullptr && heard->message.from == progress->peer &&
+             heard->message.from_boot < progress->boot;
+    };
+    if (std::ranges::any_of(inputs, is_of_earlier_boot)) continue;
     if (state.mending.unreadable() == raft::Index() && progress->match < state.log.base().index) {
       violated(ExitCode::kLiveness, "log-follows-snapshot",
                node.id.name() + " drops the entries after the snapshot that " +
@@ -227,7 +235,7 @@ void AllChecks::stepped(const Node& node, const std::vector<Input>& inputs, cons
   checker_.set_time(world_.now());
   check_silence(node, output);
   check_transfer(node, output);
-  check_kept_log(node, output);
+  check_kept_log(node, inputs, output);
   check_stop_ends_no_lease(node, output);
   checker_.stepped(node.number, *node.replica, output, node.damaged);
   check_clocks(world_.nodes(), node, output, checker_, setup_, world_.now());

@@ -60,7 +60,8 @@ class AllChecks final : public Witness {
 
  private:
   void check_transfer(const Node& node, const Output& output);
-  static void check_kept_log(const Node& node, const Output& output);
+  static void check_kept_log(const Node& node, const std::vector<Input>& inputs,
+                             const Output& output);
   void check_silence(const Node& node, const Output& output) const;
 
   const World& world_;

@@ -31,6 +31,13 @@ std::string page_of(const LessonPage& page) {
                      lesson.name + ".trace", page);
 }
 
+// Returns a path as a word of a command that works in any directory.
+std::string absolute_word(const std::filesystem::path& path) {
+  std::error_code error;
+  const std::filesystem::path absolute = std::filesystem::absolute(path, error);
+  return shell_word((error ? path : absolute).string());
+}
+
 // Each lesson asks its reader to edit the trace, so an existing file stays.
 Result<void> write_trace(const std::string& path, const Lesson& lesson) {
   const std::ifstream existing(path, std::ios::binary);
@@ -47,11 +54,14 @@ Exit lessons_command(const Arguments& arguments) {
   std::error_code error;
   std::filesystem::create_directories(directory, error);
   if (error) return failure("cannot create " + directory.string() + ": " + error.message());
+  // The shell finds a name without a slash in PATH.
+  const std::string program = arguments.program.contains('/') ? absolute_word(arguments.program)
+                                                              : shell_word(arguments.program);
   for (std::size_t place = 0; place < lessons().size(); ++place) {
     const Lesson& lesson = lessons()[place];
     const std::string trace = directory / (lesson.name + ".trace");
-    const std::string command = shell_word(arguments.program) + " report " + shell_word(trace) +
-                                " -o " + shell_word((directory / "changed.html").string());
+    const std::string command = program + " report " + absolute_word(trace) + " -o " +
+                                absolute_word(directory / "changed.html");
     auto written = write_trace(trace, lesson);
     if (written)
       written = write_output(directory / (lesson.name + ".html"), page_of({place, command}));

@@ -48,7 +48,7 @@ grep -vE '^(#|$|expect)' "$lesson" | diff - short.trace || fail "the last lesson
 sed -i 's/^waits-for-harm$/max-clock-drift 40%/' "$lesson"
 exits 0 '*8-drifting-clocks.trace differs from the lesson*' anchor-sim lessons 'my lessons'
 again=$(grep -oP '"command":"\K[^"]*' "${lesson%.trace}.html")
-exits 0 'my lessons/changed.html: The cluster kept all its promises*' sh -c "$again"
+exits 0 '/*/my lessons/changed.html: The cluster kept all its promises*' sh -c "cd / && $again"
 exits 1 '*cannot create short.trace/lessons: *' anchor-sim lessons short.trace/lessons
 
 sed -n '/^```trace$/,/^```$/{/^```/!p}' "$docs/internals/traces.md" >example.trace

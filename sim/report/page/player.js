@@ -71,7 +71,8 @@ export class Player {
       Home: () => this.goTo(0),
       End: () => this.goTo(length),
     }[key];
-    const owners = key === ' ' ? 'button, summary, select' : 'select';
+    // A click leaves the focus on a button, so Space does not press buttons. Enter does.
+    const owners = key === ' ' ? 'summary, select' : 'select';
     if (!action || (target instanceof Element && target.matches(owners))) return;
     event.preventDefault();
     action();
