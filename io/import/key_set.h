@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -75,14 +76,20 @@ class KeySet {
   void reach(kv::Revision revision) { revision_ = std::max(revision_, revision); }
   // Skips this many ids of leases and sessions, which clients of the origin may have got since.
   void skip_ids(std::uint64_t count);
-  // Records an assumption or a loss that the user should know of. Repeated texts are counted.
+  // Records an assumption that the user should know of. Repeated texts are counted.
   void note(const std::string& text);
+  // Does the same for a reason why the keys are incomplete or stale, and adds it to gaps().
+  void note_gap(const std::string& text) {
+    note(text);
+    gaps_.insert(text);
+  }
 
   const kv::Tree& keys() const { return keys_; }
   const kv::Leases& leases() const { return leases_; }
   const Result<kv::Access>& access() const { return access_; }
   const std::optional<Origin>& origin() const { return origin_; }
   std::vector<std::string> notes() const;
+  const std::set<std::string>& gaps() const { return gaps_; }
   // Names the users who could compact in etcd, but cannot in anchor. Requires: access() is valid.
   std::optional<std::string> note_on_compact() const;
   static constexpr const char* kCompactAdvice =
@@ -110,6 +117,7 @@ class KeySet {
   std::map<std::uint64_t, kv::LeaseId> source_leases_;
   kv::Revision revision_{1};
   std::vector<std::pair<std::string, std::uint64_t>> notes_;
+  std::set<std::string> gaps_;
 };
 
 // Returns the error with its place in front, such as the name of a file or "line 3".

@@ -68,12 +68,25 @@ auto rank_of(const Fault& fault, const Effect& effect) {
                     !ended_leader, std::abs(fault.span.from - effect.span.from));
 }
 
+// A time without writes, and the episode that explains it.
+struct Outage {
+  Span span{};
+  Episode* episode = nullptr;
+
+  // Requests wait and fail for as long as it lasts, however long ago its cause began.
+  bool explains(const Effect& effect) const {
+    return (effect.kind == Effect::Kind::kFailures || effect.kind == Effect::Kind::kSlow) &&
+           span.widened(kBlur, kRecovery).overlaps(effect.span);
+  }
+};
+
 // Gives each effect to one of the episodes, which ascend. Returns episodes for the other effects.
 std::vector<Episode> attribute(const ClusterPast& past, const FoundFaults& found,
                                std::vector<Episode>& episodes) {
   std::vector<Episode> unexplained;
   std::vector<Episode*> current;
   std::vector<Span> noticed;
+  Outage outage;
   auto next = episodes.begin();
   for (const Effect& effect : find_effects(past, found)) {
     const auto is_over = [&](const Episode* each) {
@@ -92,6 +105,11 @@ std::vector<Episode> attribute(const ClusterPast& past, const FoundFaults& found
       if (best == nullptr || rank_of(each->fault, effect) < rank_of(best->fault, effect))
         best = each;
     }
+    const bool stops_writes =
+        effect.kind == Effect::Kind::kNoWrites || effect.kind == Effect::Kind::kNoLeaderKnown;
+    if (best != nullptr && stops_writes && effect.span.until > outage.span.until)
+      outage = {effect.span, best};
+    if (best == nullptr && outage.explains(effect)) best = outage.episode;
     if (best == nullptr) {
       const Cause cause =
           effect.kind == Effect::Kind::kHandOver ? Cause::kHandOver : Cause::kUnknown;

@@ -41,6 +41,35 @@ std::string agreed_leader(const Cluster& cluster, std::uint64_t term) {
   return most == named.end() ? std::string() : most->first;
 }
 
+// Returns whether a server that does not answer still has open connections. The kernel closes those
+// of a process that has ended. Only voters ping each other; only the leader misses a learner.
+bool hangs(const Cluster& cluster, const std::string& id) {
+  const Node* const silent = cluster.node(id);
+  const bool gets_pings = silent == nullptr || votes(cluster, *silent);
+  return std::ranges::any_of(cluster.nodes(), [&](const Node& node) {
+    const Peer* const peer = node.answers() ? node.status->peer(id) : nullptr;
+    if (peer == nullptr || !peer->connected) return false;
+    return gets_pings ? !peer->reachable : peer->last_contact_ms.value_or(0) >= kSilentMs;
+  });
+}
+
+// Returns how to bring back servers that do not answer.
+std::string revival_of(const Cluster& cluster, const Names& silent) {
+  Names ended;
+  Names hanging;
+  for (const std::string& id : silent) (hangs(cluster, id) ? hanging : ended).push_back(id);
+  std::string next;
+  if (!ended.empty()) {
+    next = "start " + listed(ended) + " with " +
+           (ended.size() == 1 ? "its data directory" : "their data directories");
+  }
+  if (hanging.empty()) return next;
+  return next + (next.empty() ? "" : "; ") + listed(hanging) +
+         (hanging.size() == 1 ? " is frozen or cut off: resume or restart it"
+                              : " are frozen or cut off: resume or restart them") +
+         ", or check the network";
+}
+
 std::string headline(const Diagnosis& diagnosis) {
   const Quorum& quorum = diagnosis.quorum;
   const std::string leads = diagnosis.leader_id + " leads";
@@ -71,7 +100,8 @@ class Examination {
     if (found_.health == Health::kAsking) return std::move(found_);
     if (found_.health == Health::kUnreachable) {
       add(Tone::kBad, "no server answers: " + cluster_.nodes().front().problem,
-          "start the servers with their data directories, or name other servers with --endpoints");
+          "start the servers with their data directories, resume or restart those that hang, or "
+          "name other servers with --endpoints");
       return std::move(found_);
     }
     // These causes come first, since they explain many of the other findings.
@@ -225,8 +255,7 @@ class Examination {
     const std::string then = "; " + (adds_nothing ? share_up(quorum) : consequence(quorum));
     if (!missing.empty()) {
       const bool one = missing.size() == 1;
-      std::string next = "start " + listed(missing) + " with " +
-                         (one ? "its data directory" : "their data directories");
+      std::string next = revival_of(cluster_, missing);
       if (found_.quorum.tolerates() < 0) next += "; do not delete any data";
       add(Tone::kBad, listed(missing) + (one ? " does" : " do") + " not answer" + then,
           start_is_told ? "" : std::move(next));
@@ -480,7 +509,7 @@ class Examination {
           "start " + node.id + " with an empty directory and --peers");
     } else {
       add(Tone::kWarning, node.id + ", a learner, does not answer; writes do not need it",
-          "start " + node.id + " with its data directory");
+          revival_of(cluster_, {node.id}));
     }
   }
 

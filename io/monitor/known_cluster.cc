@@ -124,15 +124,17 @@ bool Cluster::is_foreign(const std::string& endpoint, const Status& status) cons
   });
 }
 
-void Cluster::take(const std::string& endpoint, Status status, Moment moment) {
-  if (is_foreign(endpoint, status)) {
-    take_failure(endpoint, "it belongs to another cluster, " + status.cluster_id, moment);
-    if (Node* const node = at(endpoint)) {
-      node->foreign = true;
-      node->foreign_cluster = status.cluster_id;
-    }
-    return;
+void Cluster::take_foreign(const std::string& endpoint, const std::string& cluster_id,
+                           Moment moment) {
+  take_failure(endpoint, "it belongs to another cluster, " + cluster_id, moment);
+  if (Node* const node = at(endpoint)) {
+    node->foreign = true;
+    node->foreign_cluster = cluster_id;
   }
+}
+
+void Cluster::take(const std::string& endpoint, Status status, Moment moment) {
+  if (is_foreign(endpoint, status)) return take_foreign(endpoint, status.cluster_id, moment);
   Node* const node = settle(endpoint, status.id);
   if (node == nullptr) return;
   node->foreign = false;

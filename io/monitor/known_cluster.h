@@ -99,6 +99,7 @@ class Cluster {
   void take_readiness(const std::string& endpoint, std::string not_ready);
   void take_no_events(const std::string& endpoint);
   void take_failure(const std::string& endpoint, const std::string& problem, Moment moment);
+  void take_foreign(const std::string& endpoint, const std::string& cluster_id, Moment moment);
 
  private:
   Node* at(const std::string& endpoint);

@@ -248,9 +248,13 @@ namespace anchor::io {
 
 Result<PemFile> read_pem_file(const std::string& path) {
   if (path.empty()) return PemFile();
-  const Result<std::string> text = read_small_file(path, 1 << 20);
+  Result<std::string> text = read_small_file(path, 1 << 20);
   if (!text) return std::unexpected(text.error());
   if (text->empty()) return failure(path + " is empty");
+  // In joined files, OpenSSL would skip a block whose byte-order mark follows another line.
+  constexpr std::string_view kMarkedBegin = "\xEF\xBB\xBF-----BEGIN ";
+  for (std::size_t at = 0; (at = text->find(kMarkedBegin, at)) != std::string::npos;)
+    text->erase(at, kMarkedBegin.find('-'));
   return PemFile{path, *text};
 }
 

@@ -64,6 +64,7 @@ struct OutcomeRenderer {
     if (options.needs_etcd_rules) return error(etcd_rules_need_level());
     // The route has checked everything else about the settings.
     if (options.changes_settings) return error(feature_level_lowered());
+    if (options.has_long_list) return error(long_transaction_needs_level());
     if (options.is_extended) return error(extended_commands_needed());
     if (options.access && options.access->subject == AccessAnswer::Subject::kOwnChange) {
       return error(own_credentials_need_level());

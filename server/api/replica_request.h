@@ -49,6 +49,7 @@ struct AnswerOptions {
   bool needs_compression = false;     // the command is invalid without kv::Capability::kCompression
   bool needs_etcd_rules = false;      // or without kv::Capability::kEtcdRules
   bool needs_prefix_changes = false;  // or without kv::Capability::kPrefixChanges
+  bool has_long_list = false;         // or may be without kv::Capability::kLongTransactions
   bool is_extended = false;  // the command is invalid without kv::Capability::kExtendedCommands
   kv::LeaseId lease{};       // the one asked about, or the one that such a write gives the key
   PageOptions page{};

@@ -181,7 +181,7 @@ constexpr std::array<std::string_view, 7> kChecks{"loop",   "leader", "log",    
                                                   "member", "state",  "shutdown"};
 
 io::HttpResponse render_health(const std::vector<HealthCheck>& checks,
-                               const std::vector<std::string>& excluded) {
+                               const std::vector<std::string>& excluded, raft::ClusterId cluster) {
   for (const std::string& name : excluded) {
     if (std::ranges::find(kChecks, name) != kChecks.end()) continue;
     return render_error(bad_parameter("unknown check " + in_quotes(name)), ErrorStyle::kJson);
@@ -198,6 +198,7 @@ io::HttpResponse render_health(const std::vector<HealthCheck>& checks,
       lines += "[+]" + check.name + " ok\n";
     }
   }
+  if (cluster != raft::ClusterId()) lines += "[+]cluster " + hex16(cluster.value()) + "\n";
   response.add_header("Content-Type", "text/plain; charset=utf-8");
   response.add_header("Cache-Control", "no-store");
   response.body = std::move(lines);

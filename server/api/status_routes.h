@@ -37,8 +37,9 @@ std::expected<HealthRequest, ApiError> parse_health(const io::HttpRequest& reque
                                                     const HttpTarget& target);
 
 // Returns 503 if a check fails that is neither bearable nor in `excluded`, and 400 if `excluded`
-// names an unknown check.
+// names an unknown check. A last line shows `cluster` unless it is zero.
 io::HttpResponse render_health(const std::vector<HealthCheck>& checks,
-                               const std::vector<std::string>& excluded);
+                               const std::vector<std::string>& excluded,
+                               raft::ClusterId cluster = {});
 
 }  // namespace anchor::server

@@ -10,6 +10,7 @@
 
 #include "core/base/text.h"
 #include "core/kv/types/limits.h"
+#include "core/raft/types/message.h"
 #include "server/api/answer_parts.h"
 #include "server/api/json_body.h"
 #include "server/api/session_routes.h"
@@ -210,6 +211,12 @@ std::expected<kv::Transaction, ApiError> read_transaction(const io::HttpRequest&
   if (std::string fault = kv::fault_in_flat(transaction); !fault.empty()) {
     return std::unexpected(bad_request(std::move(fault)));
   }
+  // A range repeats its key, so a command may be twice as large as its request.
+  constexpr std::size_t kCommandBytes = raft::kCommandBytesMost - (512 << 10);
+  if (kv::command_bytes(transaction) > kCommandBytes) {
+    return std::unexpected(
+        too_large("a transaction has at most 3.5 MiB; the keys of gets and deletes count twice"));
+  }
   return transaction;
 }
 
@@ -222,8 +229,11 @@ std::expected<ReplicaRequest, ApiError> parse_transaction(const io::HttpRequest&
   auto transaction = read_transaction(request);
   if (!transaction) return std::unexpected(std::move(transaction.error()));
   const bool large = returns_items(*transaction);
+  const std::size_t longest = std::max(
+      {transaction->compare.size(), transaction->success.size(), transaction->failure.size()});
   ReplicaRequest parsed = json_write(*std::move(transaction), *session);
   parsed.answer.large = large;
+  parsed.answer.has_long_list = longest > kv::kTransactionOperations;
   return parsed;
 }
 

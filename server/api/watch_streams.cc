@@ -71,6 +71,8 @@ class WatchStreams::Stream final : private WatchPump::Reader {
   }
 
   void send_heartbeat() {
+    if (!progress_ && ++quiet_intervals_ < kIntervalsWithoutProgress) return;
+    quiet_intervals_ = 0;
     heartbeat_due_ = true;
     owner_.http_.resume(ticket_);
   }
@@ -101,6 +103,7 @@ class WatchStreams::Stream final : private WatchPump::Reader {
   // All changes up to this revision were shown. A client that reconnects continues after it.
   kv::Revision position_;
   bool begun_ = false;
+  int quiet_intervals_ = 0;
   bool heartbeat_due_ = false;
   bool ended_ = false;
   const WatchId id_;  // last: opening the watch calls changed()

@@ -20,8 +20,11 @@ namespace anchor::server {
 // has taken those before, so only data on its way to the socket is buffered.
 class WatchStreams {
  public:
-  // Maximum time without output on a stream: after that, it sends a heartbeat.
-  static constexpr Duration kHeartbeatInterval = 10s;
+  // Maximum time without output on a stream with progress events: after that, it sends a heartbeat.
+  // Their clients take a longer silence for a sign of a frozen server.
+  static constexpr Duration kHeartbeatInterval = 3300ms;
+  // Other streams only have to stay open, and send a heartbeat once in this many intervals.
+  static constexpr int kIntervalsWithoutProgress = 3;
   // Progress events say if the data may be older than this, so that clients can change servers.
   static constexpr Duration kStaleAge = 5s;
 

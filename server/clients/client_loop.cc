@@ -94,6 +94,11 @@ bool ClientLoop::admit(const io::HttpRequest& request, std::uint64_t connection)
   // A request that comes back with its admission has entered the window before.
   if (!admission_ && (http_.defers_request(connection) || !enter_window(request, connection)))
     return false;
+  // This comes before the credentials, whose refusal would hide the cause.
+  if (auto refusal = refuse_for_other_cluster(request, context_.cluster_id)) {
+    admission_ = std::unexpected(*std::move(refusal));
+    return true;
+  }
   Client& client = clients_.at(connection);
   const Needs needs = needs_of(request);
   if (needs == Needs::kNothing) {

@@ -14,6 +14,7 @@
 #include "io/serving/http_server.h"
 #include "server/clients/client_handler.h"
 #include "server/clients/request_compressor.h"
+#include "server/requests/cluster_header.h"
 #include "server/requests/responder.h"
 #include "server/routes/request_times.h"
 
@@ -30,7 +31,8 @@ struct ClientContext {
   const Duration slow_request;  // zero: no request counts as slow
   // An admission may be reused until the main loop changes this number.
   std::atomic<std::uint64_t> admission_epoch = 1;
-  RequestTimes times{};  // use with lock_times()
+  std::atomic<raft::ClusterId> cluster_id{};  // zero until this server is in a cluster
+  RequestTimes times{};                       // use with lock_times()
   std::mutex times_mutex{};
 
   // Used only on the main loop.
@@ -105,7 +107,8 @@ class ClientLoop final : public io::HttpHandler {
     return server::overlap_of(request);
   }
   std::string header_lines_for(const io::HttpRequest& request) override {
-    return context_.web_origins.header_lines_for(request);
+    return context_.web_origins.header_lines_for(request) +
+           cluster_line_for(request, context_.cluster_id);
   }
   bool answers_when_full(const io::HttpRequest& request) override {
     return is_answered_when_full(request);

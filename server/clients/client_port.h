@@ -49,6 +49,8 @@ class ClientPort final : public Responder {
   // These two are as in io::HttpServer.
   void set_serves_grpc(bool serves);
   void set_needs_users(bool needs);
+  // Makes the port refuse requests that are meant for another cluster.
+  void set_cluster_id(raft::ClusterId id) { context_.cluster_id = id; }
   // Returns up to `limit` hosts that have plain connections.
   std::set<std::string> plain_hosts(std::size_t limit) const;
   // Calls `read` with the statistics of all requests. The I/O threads may have to wait meanwhile.

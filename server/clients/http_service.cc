@@ -80,6 +80,7 @@ ClusterHistory::Handlers HttpService::history_handlers(io::PeerTransport& transp
 void HttpService::set_node(Node& node, io::PeerTransport& transport,
                            const io::DataDirectory& directory) {
   node_ = &node;
+  http_.set_cluster_id(node.raft().state().cluster_id);
   authenticator_.set_node(node);
   http_.set_needs_users(needs_users(node));
   backups_.emplace(loop_, directory, node.raft().state().cluster_id.value(), log_);
@@ -434,7 +435,9 @@ void HttpService::answer(const HealthRequest& request, io::HttpTicket ticket) {
   const bool live = request.kind == HealthRequest::Kind::kLive;
   // The answer itself shows that the loop runs.
   const auto checks = live ? std::vector(1, HealthCheck{.name = "loop"}) : handlers_.health();
-  http_.respond(ticket, render_health(checks, request.excluded));
+  const auto cluster =
+      live && node_ != nullptr ? node_->raft().state().cluster_id : raft::ClusterId();
+  http_.respond(ticket, render_health(checks, request.excluded, cluster));
 }
 
 void HttpService::collect(Metrics& metrics, bool with_compression) {

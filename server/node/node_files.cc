@@ -72,7 +72,7 @@ std::optional<monitor::Warning> NodeFiles::warning() const {
                               (loss_.failure.empty() ? "" : ": " + loss_.failure),
                           "do not stop this server, whose memory may have the last copy of the "
                           "data; take a backup with "
-                          "'anchorctl snapshot save FILE'"};
+                          "'anchorctl snapshot save FILE --allow-stale'"};
 }
 
 storage::SnapshotMeta NodeFiles::meta_of_state() const {

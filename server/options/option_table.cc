@@ -523,7 +523,7 @@ constexpr auto kOptions = std::to_array<Option>({
      [](Options& o, std::string_view text) { return set_text(o.tls.cert, text); }},
     {"tls-key", "FILE", "the private key of --tls-cert",
      [](Options& o, std::string_view text) { return set_text(o.tls.key, text); }},
-    {"tls-ca", "FILE", "the CAs that sign the servers' certificates",
+    {"tls-ca", "FILE", "the CAs that sign the servers' certificates; may be a directory",
      [](Options& o, std::string_view text) { return set_text(o.tls.ca, text); }},
     {"tls-client-ca", "FILE",
      "the CAs that sign the clients' certificates, if they differ from --tls-ca",

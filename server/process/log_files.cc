@@ -102,8 +102,8 @@ Result<void> check_log_files(const Options& options) {
   return {};
 }
 
-Result<LineWriter::Target> open_log_file(const std::string& path, const Options& options,
-                                         std::shared_ptr<const Reopenings> requested) {
+Result<io::LineWriter::Target> open_log_file(const std::string& path, const Options& options,
+                                             std::shared_ptr<const Reopenings> requested) {
   const auto open = std::bind_front(open_sink, path, options.log_file_bytes, options.old_log_files);
   const auto first = open();
   if (!first) return std::unexpected(first.error());

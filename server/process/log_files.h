@@ -6,8 +6,8 @@
 #include <string>
 
 #include "core/base/result.h"
+#include "io/system/line_writer.h"
 #include "server/options/options.h"
-#include "server/process/line_writer.h"
 
 namespace anchor::server {
 
@@ -20,7 +20,7 @@ using Reopenings = std::atomic<std::uint64_t>;
 // Opens one of them for appending, and creates its folders. The result rotates the file as the
 // options say. If it cannot open the path again, it keeps the old file, and retries with each
 // write.
-Result<LineWriter::Target> open_log_file(const std::string& path, const Options& options,
-                                         std::shared_ptr<const Reopenings> requested);
+Result<io::LineWriter::Target> open_log_file(const std::string& path, const Options& options,
+                                             std::shared_ptr<const Reopenings> requested);
 
 }  // namespace anchor::server

@@ -50,7 +50,7 @@ std::string_view level_name(LogLevel level) {
 
 class LineSink final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
  public:
-  explicit LineSink(LineWriter& writer) : writer_(writer) {}
+  explicit LineSink(io::LineWriter& writer) : writer_(writer) {}
 
  protected:
   void sink_it_(const spdlog::details::log_msg& message) override {
@@ -59,7 +59,7 @@ class LineSink final : public spdlog::sinks::base_sink<spdlog::details::null_mut
   void flush_() override {}
 
  private:
-  LineWriter& writer_;
+  io::LineWriter& writer_;
 };
 
 nlohmann::ordered_json line_json(std::string_view time, std::string_view level,
@@ -154,7 +154,7 @@ Log::Log(LogLevel level, LogFormat format, std::string node)
 
 Log::~Log() = default;
 
-LineWriter::DescribeLost Log::describe_lost(std::string cause) const {
+io::LineWriter::DescribeLost Log::describe_lost(std::string cause) const {
   return [format = format_, name = node_, cause = std::move(cause)](std::uint64_t count) {
     return format_line(format, rfc3339_of(io::unix_now_ms()), level_name(LogLevel::kWarn), name,
                        "log lines were lost because " + cause, Fields().add("count", count)) +
@@ -170,7 +170,7 @@ Result<void> Log::open_files(const Options& options) {
       opened = std::unexpected(file.error());
       continue;
     }
-    files_.push_back(std::make_unique<LineWriter>(
+    files_.push_back(std::make_unique<io::LineWriter>(
         *std::move(file), kQueueBytes, describe_lost("this file could not be written in time")));
     logger_->sinks().push_back(std::make_shared<LineSink>(*files_.back()));
   }

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "io/system/line_writer.h"
 #include "server/options/options.h"
-#include "server/process/line_writer.h"
 #include "server/process/log_files.h"
 
 namespace spdlog {
@@ -111,14 +111,14 @@ class Log {
   }
 
  private:
-  LineWriter::DescribeLost describe_lost(std::string cause) const;
+  io::LineWriter::DescribeLost describe_lost(std::string cause) const;
   void write(LogLevel level, std::string_view message, const Fields& fields);
 
   const LogFormat format_;
   const std::string node_;
   RecentEvents events_;  // the first id is the time in milliseconds since 1970
-  LineWriter writer_;
-  std::vector<std::unique_ptr<LineWriter>> files_;
+  io::LineWriter writer_;
+  std::vector<std::unique_ptr<io::LineWriter>> files_;
   std::shared_ptr<Reopenings> reopenings_ = std::make_shared<Reopenings>();
   std::unique_ptr<spdlog::logger> logger_;
   std::function<void(int)> exit_handler_;

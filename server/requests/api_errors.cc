@@ -230,6 +230,12 @@ ApiError removed_from_cluster() {
               "this server was removed from its cluster; ask one of its members. The request was "
               "not applied"};
 }
+ApiError meant_for_other_cluster(std::string_view meant, const std::string& own_id) {
+  return {.status = 421,
+          .code = "other_cluster",
+          .message = "the request is meant for cluster " + in_quotes(meant) +
+                     ", but this server belongs to cluster " + own_id + "; check the address"};
+}
 ApiError state_distrusted() {
   return unavailable("state_distrusted",
                      "this server does not trust its data, which may differ from the majority's "
@@ -329,6 +335,13 @@ ApiError extended_commands_needed() {
           .message =
               "this request needs feature level 4: upgrade all servers, then run 'anchorctl "
               "settings feature_level=4', which cannot be undone"};
+}
+ApiError long_transaction_needs_level() {
+  return {.status = 409,
+          .code = "feature_level",
+          .message =
+              "such a long transaction needs feature level 5: upgrade all servers, then run "
+              "'anchorctl settings feature_level=5', which cannot be undone"};
 }
 ApiError prefix_changes_need_level() {
   return {.status = 409,

@@ -79,6 +79,7 @@ ApiError record_unreadable(const std::string& why);
 ApiError shutting_down();
 ApiError not_in_cluster();
 ApiError removed_from_cluster();
+ApiError meant_for_other_cluster(std::string_view meant, const std::string& own_id);
 ApiError state_distrusted();
 // A stale read found nothing, and the age of this server's data is unknown.
 ApiError data_age_unknown();
@@ -99,6 +100,7 @@ ApiError entry_compacted(raft::Index index);
 ApiError revision_in_future(kv::Revision current);
 ApiError state_unmet(kv::Unmet::Reason reason);
 ApiError extended_commands_needed();
+ApiError long_transaction_needs_level();
 ApiError prefix_changes_need_level();
 ApiError compression_needs_level();
 ApiError etcd_rules_need_level();

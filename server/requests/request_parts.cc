@@ -18,6 +18,11 @@ std::expected<QueryParameter, ApiError> parse_parameter(std::string_view text) {
   if (equals == std::string_view::npos) {
     return std::unexpected(bad_parameter("the parameter " + in_quotes(text) + " has no value"));
   }
+  // Many libraries write a space as +. Either guess would read or delete other keys for someone.
+  if (text.contains('+')) {
+    return std::unexpected(bad_parameter("the parameter " + in_quotes(text) +
+                                         " has a +; write a space as %20, and a plus sign as %2B"));
+  }
   const auto name = io::percent_decoded(text.substr(0, equals));
   const auto value = io::percent_decoded(text.substr(equals + 1));
   if (!name || !value) {

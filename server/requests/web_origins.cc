@@ -18,9 +18,9 @@ using io::HttpMethod;
 
 // Headers of answers that a page may read, besides those that every page may read.
 constexpr std::string_view kExposedHeaders =
-    "Anchor-Age-Ms, Anchor-Compacted-Revision, Anchor-Create-Revision, Anchor-Deleted, "
-    "Anchor-Digest, Anchor-Lease, Anchor-Revision, Anchor-Version, ETag, Retry-After, "
-    "X-Applied-Index, X-Raft-Leader";
+    "Anchor-Age-Ms, Anchor-Cluster-Id, Anchor-Compacted-Revision, Anchor-Create-Revision, "
+    "Anchor-Deleted, Anchor-Digest, Anchor-Lease, Anchor-Revision, Anchor-Version, ETag, "
+    "Retry-After, X-Applied-Index, X-Raft-Leader";
 constexpr std::string_view kPreflightSeconds = "600";
 
 // Returns the host in "host", "host:port" or "[ipv6]:port".

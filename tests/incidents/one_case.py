@@ -78,7 +78,9 @@ def main(programs, results, kind, seed):
         truth = play(bed, kind, Random(seed))
         (results / "truth.json").write_text(json.dumps(dataclasses.asdict(truth)))
         command = [programs / "anchorctl", "report", "-o", "json", "--since", "1h"]
-        report = subprocess.check_output([*command, "--endpoints", bed.endpoints])
+        report = subprocess.check_output(
+            [*command, "--allow-partial", "--endpoints", bed.endpoints]
+        )
         bed.stop_all()
         (results / "report.json").write_bytes(report)
 

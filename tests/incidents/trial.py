@@ -44,7 +44,7 @@ def run_case(options, case):
 
 def report_again(options, case):
     command = [options.programs / "anchorctl", "report", "-o", "json", *sorted(case.glob("node?"))]
-    return subprocess.check_output(command, env=ENVIRONMENT)
+    return subprocess.check_output([*command, "--allow-partial"], env=ENVIRONMENT)
 
 
 def verdict_of(options, case):

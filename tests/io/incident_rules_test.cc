@@ -259,6 +259,14 @@ TEST(IncidentRules, LongFaultsAndStormsHideNothing) {
     s.end(2, {200, 230}, kFailed);
     s.set(1, {200, 230}, kLeaderless, 1);
   });
+  check({"requests fail without a quorum", "killed n3, killed n2", "20 requests failed\nn2 was"},
+        [](Stage& s) {
+          s.end(3, {100}, kKilled);
+          s.end(2, {200}, kKilled);
+          s.set(1, {200}, kLeaderless, 1);
+          s.set(1, {220, 230}, kFailedRequests, 2);
+          s.set(1, {400, 405}, kOldestRequestUs, 3'000'000);
+        });
   check({"a crash loop", "crashed n3", "the worst of 20 cases"}, [](Stage& s) {
     for (int time = 100; time < 300; time += 10) s.end(3, {time, time + 5}, kCrashed);
   });

@@ -77,6 +77,8 @@ TEST(BadInput, IsRefusedInParametersOfReads) {
       {kGet, "/kv/a?x", {}, "", "400 bad_parameter", "x"},
       {kGet, "/kv/a?=1", {}, "", "400 bad_parameter", "'=1'"},
       {kGet, "/kv/a?a=%zz", {}, "", "400 bad_parameter", "'a=%zz'"},
+      {kGet, "/kv/?prefix=a+b", {}, "", "400 bad_parameter", "a space as %20"},
+      {kDelete, "/kv/?prefix=a+b", {}, "", "400 bad_parameter", "a plus sign as %2B"},
       {kGet, kManyParameters, {}, "", "400 bad_parameter", "32 parameters"},
       {kHead, "/kv/a?consistency=fast", {}, "", "400 bad_parameter", "consistency"},
       {kGet, "/kv/?prefix=a&limit=0", {}, "", "400 bad_parameter", "limit"},
@@ -160,7 +162,7 @@ TEST(BadInput, IsRefusedInTransactions) {
     return R"({"op":"put","key":")" + key + R"(","value":"v"})";
   };
   std::string many = put("k0");
-  for (int i = 1; i < 129; ++i) many += "," + put("k" + std::to_string(i));
+  for (int i = 1; i < 4097; ++i) many += "," + put("k" + std::to_string(i));
   expect_refused({
       {kGet, "/txn", {}, "", "405 ", "POST"},
       {kPost, "/txn?x=1", {}, "{}", "400 ", "x"},
@@ -205,7 +207,7 @@ TEST(BadInput, IsRefusedInTransactions) {
       body(R"({"success":[{"op":"get","start":"a","end":null}]})", "success[0].end"),
       body(R"({"compare":[{"key":"a","target":"exists","op":"=","value":null}]})", "value"),
       body(R"({"success":[{"op":"delete","start":"a"}]})", "success[0].start"),
-      body(R"({"success":[)" + many + "]}", "128"),
+      body(R"({"success":[)" + many + "]}", "4096"),
   });
 }
 
@@ -294,7 +296,7 @@ const Headers kSession{{"Anchor-Session", "1"}, {"Anchor-Sequence", "1"}};
 // Invalid values of `ttl`.
 constexpr std::string_view kNoTtl[] = {
     "",       "30",        "s",           "-1s",
-    "+1s",    "1.5",       "30S",         "30s%20",
+    "%2B1s",  "1.5",       "30S",         "30s%20",
     "%2030s", "1s1s",      "0x1s",        "30s%00",
     "%ff",    "%0d%0a",    "367d",        "99999999999999999999s",
     "0s",     "0h",        "999ms",       "999999us",
@@ -303,7 +305,7 @@ constexpr std::string_view kNoTtl[] = {
 constexpr std::string_view kNoNumber[] = {"",
                                           "0",
                                           "-1",
-                                          "+1",
+                                          "%2B1",
                                           "x",
                                           "1x",
                                           "%201",

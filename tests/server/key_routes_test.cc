@@ -120,7 +120,7 @@ TEST(KeyRoutes, InvalidParametersAreRefusedByName) {
     EXPECT_EQ(refusal(bad.method, bad.target, {}, ""), bad.answer) << bad.target;
   }
   for (const std::string_view cas :
-       {"", "-1", "+1", "x", "1x", " 1", "0x1", "9007199254740992", "18446744073709551617"}) {
+       {"", "-1", "%2B1", "x", "1x", " 1", "0x1", "9007199254740992", "18446744073709551617"}) {
     EXPECT_EQ(refusal(HttpMethod::kPut, "/kv/a?cas=" + std::string(cas)),
               "400 bad_parameter: cas must be a number from 0 to 9007199254740991; 0 means that "
               "the key must not exist\n");

@@ -24,7 +24,7 @@ TEST(Log, ContinuesInNewFileOnRequest) {
   const io::TemporaryDirectory directory;
   const std::string path = directory.path_of("log");
   const auto requested = std::make_shared<Reopenings>();
-  const LineWriter::Target write = open_log_file(path, Options(), requested).value();
+  const io::LineWriter::Target write = open_log_file(path, Options(), requested).value();
   std::filesystem::rename(path, path + ".1");
   write("a\n");
   std::filesystem::create_directory(path);

@@ -97,7 +97,7 @@ TEST(TransactionRoutes, ErrorNamesInvalidField) {
   for (const Case& bad : cases) EXPECT_EQ(error_of(refused(bad.body)), bad.error) << bad.body;
 }
 
-TEST(TransactionRoutes, ListsHaveAtMost128Elements) {
+TEST(TransactionRoutes, ListsHaveAtMost4096ElementsTogether) {
   const auto many = [](std::size_t count) {
     nlohmann::json list = nlohmann::json::array();
     for (std::size_t i = 0; i < count; ++i) {
@@ -105,10 +105,10 @@ TEST(TransactionRoutes, ListsHaveAtMost128Elements) {
     }
     return list;
   };
-  const nlohmann::json full{{"success", many(128)}, {"failure", many(128)}};
-  EXPECT_EQ(transaction_of(full.dump()).failure.size(), 128U);
-  const nlohmann::json more{{"success", many(128)}, {"failure", many(129)}};
-  EXPECT_EQ(error_of(refused(more.dump())), "failure has more than 128 elements");
+  const nlohmann::json full{{"success", many(4000)}, {"failure", many(96)}};
+  EXPECT_EQ(transaction_of(full.dump()).success.size(), 4000U);
+  const nlohmann::json more{{"success", many(4000)}, {"failure", many(97)}};
+  EXPECT_EQ(error_of(refused(more.dump())), "a transaction has at most 4096 elements in all");
 }
 
 TEST(TransactionRoutes, AnswerHasDocumentedFormat) {

@@ -53,8 +53,11 @@ class ElementCheck {
       list_limit_ = kExtendedOperations;
       value_limit_ = kLargeValueBytes;
     }
-    if (level_has(level, Capability::kLongTransactions)) list_limit_ = kExtendedElements;
+    if (level_has(level, Capability::kLongTransactions)) allow_long_lists();
   }
+
+  // Lets one list have all elements.
+  void allow_long_lists() { list_limit_ = kExtendedElements; }
 
   // Returns the position and the fault of the first invalid element; empty if all are valid.
   template <typename Element>
@@ -132,9 +135,7 @@ std::string fault_in_writes(const std::vector<Operation>& operations, std::strin
          " writes it";
 }
 
-std::string fault_in_lists(const Transaction& transaction, std::uint64_t feature_level) {
-  const bool extended = level_has(feature_level, Capability::kExtendedCommands);
-  ElementCheck check(feature_level);
+std::string fault_in_lists(const Transaction& transaction, ElementCheck check, bool extended) {
   std::string fault = check.of_list(transaction.compare, "compare");
   for (const auto& [operations, name] :
        {std::pair(&transaction.success, "success"), std::pair(&transaction.failure, "failure")}) {
@@ -271,13 +272,15 @@ bool may_write_twice(const Transaction& transaction) {
 std::string fault_in(const Transaction& transaction, std::uint64_t feature_level) {
   const bool extended = level_has(feature_level, Capability::kExtendedCommands);
   if (!extended && is_extended(transaction)) return "this transaction needs feature level 4";
-  std::string fault = fault_in_lists(transaction, feature_level);
+  std::string fault = fault_in_lists(transaction, ElementCheck(feature_level), extended);
   if (fault.empty() && extended && may_write_twice(transaction)) return "a key is written twice";
   return fault;
 }
 
 std::string fault_in_flat(const Transaction& transaction) {
-  return fault_in_lists(transaction, 1);
+  ElementCheck check(1);
+  check.allow_long_lists();
+  return fault_in_lists(transaction, check, /*extended=*/false);
 }
 
 }  // namespace anchor::kv

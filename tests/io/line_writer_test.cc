@@ -1,4 +1,4 @@
-#include "server/process/line_writer.h"
+#include "io/system/line_writer.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@
 #include <sstream>
 #include <string>
 
-namespace anchor::server::line_writer_test {
+namespace anchor::io::line_writer_test {
 namespace {
 
 constexpr Duration kPatience = 60s;
@@ -138,4 +138,4 @@ TEST(LineWriter, ReportsLinesLostToFullDisk) {
 }
 
 }  // namespace
-}  // namespace anchor::server::line_writer_test
+}  // namespace anchor::io::line_writer_test

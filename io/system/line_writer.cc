@@ -1,4 +1,4 @@
-#include "server/process/line_writer.h"
+#include "io/system/line_writer.h"
 
 #include <poll.h>
 #include <unistd.h>
@@ -10,7 +10,7 @@
 
 #include "core/base/assert.h"
 
-namespace anchor::server {
+namespace anchor::io {
 namespace {
 
 // Maximum time for which the end of the process waits for the reader of its log.
@@ -117,4 +117,4 @@ void LineWriter::run(Shared& shared) {
   }
 }
 
-}  // namespace anchor::server
+}  // namespace anchor::io

@@ -12,7 +12,7 @@
 
 #include "core/base/time.h"
 
-namespace anchor::server {
+namespace anchor::io {
 
 // Writes lines to a descriptor on its own thread, so that logging never waits for the reader of the
 // log, even if that is a pipe that is never emptied.
@@ -61,4 +61,4 @@ class LineWriter {
   std::thread thread_;
 };
 
-}  // namespace anchor::server
+}  // namespace anchor::io
