@@ -1,15 +1,43 @@
-// Sends requests to the server that the page came from.
+// Sends requests to the server that the page came from, and only to the cluster that it first
+// reached there. Behind a tunnel or a proxy, another cluster can take over the address.
 
 const SLOW_MS = 2000;
+const CLUSTER_ID = 'Anchor-Cluster-Id';
 
-/** Fires "unauthenticated" at an answer with 401, and "slow" when an answer is overdue. */
+/**
+ * Fires these events:
+ * - "identified" when the cluster is known, before the first request is sent to it;
+ * - "other-cluster", with that cluster's id as its detail;
+ * - "unauthenticated" at an answer with 401;
+ * - "user", with the name of the user as its detail, whenever the permissions are read;
+ * - "slow" when an answer is overdue.
+ */
 export const requests = new EventTarget();
 
+const ending = new AbortController();
+/** Is aborted when the page has sent its last request. */
+export const ended = ending.signal;
+
 let authorization = '';
+let cluster = '';
+
+/** Returns the id of the page's cluster; empty until a server with a cluster has answered. */
+export const clusterId = () => cluster;
 
 /** Sets the header Authorization of further requests. @param {string} header */
 export function authorize(header) {
   authorization = header;
+}
+
+/** Interrupts all requests, and lets further ones fail. */
+export function endRequests() {
+  ending.abort();
+}
+
+/** Fires "other-cluster" if an answer has come from one. @param {string} id */
+export function checkCluster(id) {
+  if (!cluster || id === cluster) return;
+  requests.dispatchEvent(new CustomEvent('other-cluster', { detail: id }));
 }
 
 export class ApiError extends Error {
@@ -33,31 +61,55 @@ function throwNoAnswer() {
   throw new ApiError(`${location.host} does not answer`);
 }
 
-/**
- * Returns a successful response whose body is not read yet, or throws an ApiError.
- * @param {string} path @param {AbortSignal} signal @param {object} [body] sent with POST
- */
-export async function send(path, signal, body) {
-  const sent = authorization;
+/** @param {Response} response */
+const foreignAnswer = ({ status }) =>
+  new ApiError(`${location.host} answers only with HTTP status ${status}`);
+
+/** @param {string} path @param {AbortSignal} signal @param {RequestInit} [request] */
+function exchange(path, signal, request) {
   const overdue = setTimeout(() => requests.dispatchEvent(new Event('slow')), SLOW_MS);
-  const response = await fetch(path, {
-    method: body ? 'POST' : 'GET',
-    headers: {
-      Accept: 'application/json',
-      ...(body && { 'Content-Type': 'application/json' }),
-      ...(sent && { Authorization: sent }),
-    },
-    body: JSON.stringify(body),
+  return fetch(path, {
+    ...request,
     credentials: 'omit', // no cookies, and no password dialog of the browser at a 401
     cache: 'no-store',
-    signal,
+    signal: AbortSignal.any([signal, ended]),
   }).catch(throwNoAnswer).finally(() => clearTimeout(overdue));
+}
+
+/** Asks for the cluster's id, without credentials. @param {AbortSignal} signal */
+async function identify(signal) {
+  const response = await exchange('livez', signal);
+  if (!response.ok) throw foreignAnswer(response);
+  const id = response.headers.get(CLUSTER_ID); // absent while the server is in no cluster
+  if (cluster || !id) return;
+  cluster = id;
+  requests.dispatchEvent(new Event('identified'));
+}
+
+/**
+ * Returns a successful response whose body is not read yet, or throws an ApiError.
+ * @param {string} path @param {AbortSignal} signal
+ * @param {object} [body] a Blob is sent with PUT, and other objects as JSON with POST
+ */
+export async function send(path, signal, body) {
+  if (!cluster) await identify(signal);
+  const sent = authorization;
+  const isRaw = body instanceof Blob;
+  const response = await exchange(path, signal, {
+    method: isRaw ? 'PUT' : body ? 'POST' : 'GET',
+    body: isRaw ? body : JSON.stringify(body),
+    headers: {
+      Accept: 'application/json',
+      ...(body && !isRaw && { 'Content-Type': 'application/json' }),
+      ...(cluster && { 'Anchor-Cluster': cluster }),
+      ...(sent && { Authorization: sent }),
+    },
+  });
   if (response.ok) return response;
 
   const refusal = await response.json().catch(() => null);
-  if (!refusal?.outcome) {
-    throw new ApiError(`${location.host} answers only with HTTP status ${response.status}`);
-  }
+  if (refusal?.code === 'other_cluster') checkCluster(response.headers.get(CLUSTER_ID) ?? '?');
+  if (!refusal?.outcome) throw foreignAnswer(response);
   if (response.status === 401 && sent === authorization) {
     requests.dispatchEvent(new Event('unauthenticated'));
   }

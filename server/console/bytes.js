@@ -2,6 +2,7 @@
 
 /** @typedef {string} Bytes One character from U+0000 to U+00FF for each byte, as in btoa(). */
 
+const BYTE_ORDER_MARK = '\xef\xbb\xbf';
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** @param {string} text @returns {Bytes} */
@@ -14,10 +15,13 @@ export function fromText(text) {
   return bytes;
 }
 
+/** @param {Bytes} bytes */
+export const toArray = (bytes) => new Uint8Array(bytes.length).map((_, at) => bytes.charCodeAt(at));
+
 /** Returns null if the bytes are not UTF-8. @param {Bytes} bytes */
 export function toText(bytes) {
   try {
-    return utf8.decode(new Uint8Array(bytes.length).map((_, at) => bytes.charCodeAt(at)));
+    return utf8.decode(toArray(bytes));
   } catch {
     return null;
   }
@@ -59,6 +63,12 @@ export function unescaped(text) {
   });
 }
 
+/** Returns the byte-order mark or '', and the rest. @param {Bytes} bytes */
+export function splitMark(bytes) {
+  const mark = bytes.startsWith(BYTE_ORDER_MARK) ? BYTE_ORDER_MARK : '';
+  return [mark, bytes.slice(mark.length)];
+}
+
 /**
  * How a value stands in a text field. A text field turns each CR into LF, so plain text can
  * represent only values whose lines all end alike.
@@ -66,23 +76,36 @@ export function unescaped(text) {
  */
 
 /**
+ * `marked` says that a byte-order mark precedes the text. In a text field, the mark would be
+ * invisible, and typing could move or remove it.
+ * @typedef {{text: string, notation: Notation, marked: boolean}} Readable
+ */
+
+/**
  * Returns a value in the most readable notation that keeps all its bytes.
- * @param {Bytes} bytes
- * @returns {{text: string, notation: Notation}}
+ * @param {Bytes} bytes @returns {Readable}
  */
 export function readable(bytes) {
-  const text = toText(bytes);
-  if (text !== null && !/[^\P{Cc}\t\r\n]/u.test(text)) {
-    if (!text.includes('\r')) return { text, notation: 'text' };
+  const [mark, rest] = splitMark(bytes);
+  const text = toText(rest);
+  const marked = mark !== '';
+  if (text !== null && !/^\ufeff|[^\P{Cc}\t\r\n]/u.test(text)) {
+    if (!text.includes('\r')) return { text, notation: 'text', marked };
     if (!/\r(?!\n)|(?<!\r)\n/.test(text)) {
-      return { text: text.replaceAll('\r', ''), notation: 'crlf' };
+      return { text: text.replaceAll('\r', ''), notation: 'crlf', marked };
     }
   }
-  return { text: escaped(bytes, { keepNewlines: true }), notation: 'escapes' };
+  return withEscapes(bytes);
 }
 
-/** Reverses readable(). @param {string} text @param {Notation} notation @returns {Bytes} */
-export function fromReadable(text, notation) {
+/** @param {Bytes} bytes @returns {Readable} */
+export const withEscapes = (bytes) =>
+  ({ text: escaped(bytes, { keepNewlines: true }), notation: 'escapes', marked: false });
+
+/** Reverses readable(). @param {Readable} value @returns {Bytes} */
+export function fromReadable({ text, notation, marked }) {
   if (notation === 'escapes') return unescaped(text);
-  return fromText(notation === 'crlf' ? text.replaceAll('\n', '\r\n') : text);
+  const bytes = fromText(notation === 'crlf' ? text.replaceAll('\n', '\r\n') : text);
+  // Pasted text may bring its own mark.
+  return marked ? BYTE_ORDER_MARK + splitMark(bytes)[1] : bytes;
 }

@@ -1,6 +1,6 @@
 // Polls GET /cluster and hands each report to the panels. docs/reference/openapi.yaml describes its
 // fields.
-import { ApiError, ask, statusOf } from './api.js';
+import { ApiError, ask, checkCluster, statusOf } from './api.js';
 import { showCharts } from './charts.js';
 import { byId, messageOf, setText } from './dom.js';
 import { addEvents, lastSerial } from './events.js';
@@ -74,7 +74,9 @@ async function askForReport() {
   if (may && !may.monitors) {
     throw new ApiError(`the user '${may.user}' lacks the monitor permission`, 403);
   }
-  return ask(`cluster?events_after=${lastSerial()}`);
+  const answer = await ask(`cluster?events_after=${lastSerial()}`);
+  checkCluster(answer.json.cluster_id); // servers up to version 0.5.0 do not refuse the request
+  return answer;
 }
 
 /** @param {AbortSignal} signal @param {(availability: Availability) => void} onAnswer */

@@ -1,6 +1,9 @@
 // Builds and updates elements. Data enters the page only as text, and elements that have not
 // changed are left alone, so that a refresh keeps the focus and the selection.
 
+// Code that is still running finds its elements even after the body has been taken off the page.
+const originalBody = document.body;
+
 /**
  * Returns an element of index.html.
  * @template {HTMLElement} [T=HTMLElement]
@@ -8,7 +11,7 @@
  * @param {new () => T} [type]
  */
 export function byId(id, type) {
-  const found = document.getElementById(id);
+  const found = originalBody.querySelector(`#${id}`);
   if (!(found instanceof (type ?? HTMLElement))) throw new Error(`index.html lacks #${id}`);
   return /** @type {T} */ (found);
 }

@@ -1,16 +1,20 @@
 // The dialog that creates and edits keys. It overwrites only a value that the user has seen, and
 // keeps the typed text until it is saved or the user discards it.
-import { escaped, fromReadable, readable, unescaped } from './bytes.js';
+import { escaped, fromReadable, readable, unescaped, withEscapes } from './bytes.js';
 import { announce, attempt, byId, messageOf, onSubmit, setText } from './dom.js';
 import { grouped } from './format.js';
 import { formatJson, jsonDocument, parseJson } from './json_text.js';
 import { permissions } from './permissions.js';
-import { compareAndSwap } from './store.js';
+import { compareAndSwap, LARGE_VALUE_BYTES, VALUE_BYTES } from './store.js';
 
-/** @import {Bytes, Notation} from './bytes.js' */
+/** @import {Bytes, Readable} from './bytes.js' */
 /** @import {Item} from './store.js' */
+/**
+ * Unsaved text, in a form that JSON can hold.
+ * @typedef {{key: string, value: Readable,
+ *   original: (Omit<Item, 'lease'> & {lease: string}) | null}} Draft
+ */
 
-const MAX_VALUE_BYTES = 1_048_576;
 const dialog = byId('editor', HTMLDialogElement);
 const form = byId('editor-form', HTMLFormElement);
 const keyField = byId('editor-key', HTMLInputElement);
@@ -20,8 +24,8 @@ const overwriteButton = byId('editor-overwrite');
 
 /** Null for a new key. @type {Item | null} */
 let original = null;
-/** @type {Notation} */
-let notation = 'text';
+/** The value as it was put into the field. */
+let shown = readable('');
 let unsaved = false;
 /** The broken JSON that the user has agreed to save. @type {Bytes | null} */
 let agreed = null;
@@ -47,27 +51,46 @@ export function openEditor(key, item, whenSaved) {
   (item ? valueField : keyField).focus();
 }
 
-/** @param {{text: string, notation: Notation}} value */
+/** Returns the unsaved text, if any, which then counts as discarded. @returns {Draft | null} */
+export function takeDraft() {
+  if (!unsaved) return null;
+  unsaved = false;
+  return {
+    key: keyField.value,
+    value: typedValue(),
+    original: original && { ...original, lease: String(original.lease) },
+  };
+}
+
+/** @param {Draft} draft @param {(key: Bytes) => void} whenSaved */
+export function openDraft({ key, value, original: item }, whenSaved) {
+  openEditor('', item && { ...item, lease: BigInt(item.lease) }, whenSaved);
+  keyField.value = key;
+  showValue(value);
+  unsaved = true;
+}
+
+const typedValue = () => ({ ...shown, text: valueField.value });
+
+/** @param {Readable} value */
 function showValue(value) {
-  notation = value.notation;
+  shown = value;
   valueField.value = value.text;
-  escapesBox.checked = notation === 'escapes';
+  escapesBox.checked = value.notation === 'escapes';
   setText(byId('editor-hint'), [
-    notation === 'crlf' && 'Lines are saved with CRLF.',
-    original?.lease && `The key has lease ${original.lease}.`,
+    value.marked && 'The value keeps its byte-order mark.',
+    value.notation === 'crlf' && 'Lines are saved with CRLF.',
+    original?.lease && `The key keeps lease ${original.lease}, and expires with it.`,
     'Ctrl+Enter saves.',
   ].filter(Boolean).join(' '));
 }
 
 function switchNotation() {
   try {
-    const bytes = fromReadable(valueField.value, notation);
-    if (escapesBox.checked) {
-      showValue({ text: escaped(bytes, { keepNewlines: true }), notation: 'escapes' });
-    } else {
-      showValue(readable(bytes));
-      if (notation === 'escapes') throw new Error('This value cannot be written as plain text.');
-    }
+    const bytes = fromReadable(typedValue());
+    if (escapesBox.checked) return showValue(withEscapes(bytes));
+    showValue(readable(bytes));
+    if (escapesBox.checked) throw new Error('This value cannot be written as plain text.');
   } catch (error) {
     escapesBox.checked = true;
     setText(byId('editor-problem'), messageOf(error));
@@ -75,15 +98,16 @@ function switchNotation() {
 }
 
 async function formatValue() {
-  const value = fromReadable(valueField.value, notation);
+  const value = fromReadable(typedValue());
   const json = formatJson(value);
   if (json === null) {
     const problem = jsonProblem(value) || 'the value is too large, or not an object or array';
     throw new Error(`Not formatted: ${problem}.`);
   }
   // Typed control characters need the notation with escapes.
-  const shown = readable(json);
-  showValue(shown.notation === 'text' && notation === 'crlf' ? { ...shown, notation } : shown);
+  const indented = readable(json);
+  const keepsCrlf = indented.notation === 'text' && shown.notation === 'crlf';
+  showValue(keepsCrlf ? { ...indented, notation: 'crlf' } : indented);
   unsaved = true;
 }
 
@@ -146,10 +170,12 @@ async function writeIfAllowed(key, expected, value) {
 /** @param {Item | null} expected */
 async function save(expected) {
   const key = original?.key ?? unescaped(keyField.value);
-  const value = fromReadable(valueField.value, notation);
-  if (value.length > MAX_VALUE_BYTES) {
+  const value = fromReadable(typedValue());
+  // Readers must be ready for a large value, so only a key that has one may get another.
+  const limit = (expected?.value.length ?? 0) > VALUE_BYTES ? LARGE_VALUE_BYTES : VALUE_BYTES;
+  if (value.length > limit) {
     throw new Error(`Not saved: the value has ${grouped(value.length)} bytes, ` +
-      `and the limit is ${grouped(MAX_VALUE_BYTES)}.`);
+      `and the limit is ${grouped(limit)}.`);
   }
   confirmBrokenJson(expected, value);
   // Text that is typed during the request would be lost when the dialog closes.
@@ -173,9 +199,13 @@ form.addEventListener('input', ({ target }) => {
   if (target !== escapesBox) unsaved = true;
 });
 form.addEventListener('keydown', (event) => {
-  if (event.key !== 'Enter' || !(event.ctrlKey || event.metaKey)) return;
+  if (event.key !== 'Enter') return;
+  const saves = event.ctrlKey || event.metaKey;
+  // In the key's field, the browser would save before a value is typed.
+  if (!saves && !(event.target instanceof HTMLInputElement)) return;
   event.preventDefault();
-  form.requestSubmit();
+  if (saves) form.requestSubmit();
+  else valueField.focus();
 });
 byId('editor-cancel').onclick = () => dialog.close();
 // Browsers do not always let a page prevent Escape from closing a dialog, so it is reopened.

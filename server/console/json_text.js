@@ -1,6 +1,6 @@
 // Recognises JSON, and indents it. Only white space between tokens changes, so large numbers,
 // repeated names and escapes stay as they are written.
-import { toText } from './bytes.js';
+import { splitMark, toText } from './bytes.js';
 
 /** @import {Bytes} from './bytes.js' */
 
@@ -12,7 +12,7 @@ const MOST_FORMATTED_BYTES = 8 << 20;
  * @param {Bytes} bytes
  */
 export function parseJson(bytes) {
-  const text = toText(bytes);
+  const text = toText(splitMark(bytes)[1]);
   if (text === null) throw new Error('The value is not UTF-8');
   return JSON.parse(text);
 }
@@ -23,7 +23,7 @@ export function parseJson(bytes) {
  */
 export function jsonDocument(bytes) {
   try {
-    return /^[ \t\r\n]*[[{]/.test(bytes) ? parseJson(bytes) : null;
+    return /^[ \t\r\n]*[[{]/.test(splitMark(bytes)[1]) ? parseJson(bytes) : null;
   } catch {
     return null;
   }
@@ -49,10 +49,11 @@ function* tokensOf(json) {
  */
 export function formatJson(bytes) {
   if (bytes.length > MOST_FORMATTED_BYTES || !jsonDocument(bytes)) return null;
-  let formatted = '';
+  const [mark, json] = splitMark(bytes);
+  let formatted = mark;
   let depth = 0;
   let previous = '';
-  for (const token of tokensOf(bytes)) {
+  for (const token of tokensOf(json)) {
     const opened = previous === '{' || previous === '[';
     const closes = token === '}' || token === ']';
     if (opened) ++depth;

@@ -9,11 +9,6 @@ import { repeat } from './repeat.js';
 import { currentRoute, folderOf, linkTo } from './route.js';
 import { listKeys, PAGE_KEYS, STALE_NOTE } from './store.js';
 
-/**
- * Where a page begins, and how many keys precede it.
- * @typedef {{cursor: string, skipped: number}} Start
- */
-
 const TYPING_PAUSE_MS = 200;
 const input = byId('prefix', HTMLInputElement);
 const flatBox = byId('flat', HTMLInputElement);
@@ -22,8 +17,8 @@ const note = byId('list-note');
 
 let prefix = '';
 let flat = false;
-/** The pages after the first, up to the current one. @type {Start[]} */
-let starts = [];
+/** Where the pages after the first begin, up to the current one. @type {string[]} */
+let cursors = [];
 /** Null until the current page is read. @type {Awaited<ReturnType<listKeys>> | null} */
 let page = null;
 let polling = new AbortController();
@@ -38,12 +33,14 @@ export function startKeyList() {
   const route = currentRoute();
   if (route.prefix !== prefix || route.flat !== flat) {
     ({ prefix, flat } = route);
-    starts = history.state?.starts ?? [];
+    cursors = history.state?.cursors ?? [];
     forgetPage();
     if (!typing) input.value = escaped(prefix);
   }
   // The browser's back button returns to the same page of a folder.
-  if ((history.state?.starts.length ?? 0) !== starts.length) history.replaceState({ starts }, '');
+  if ((history.state?.cursors?.length ?? 0) !== cursors.length) {
+    history.replaceState({ cursors }, '');
+  }
   flatBox.checked = flat;
   showPath();
   stopKeyList();
@@ -53,7 +50,7 @@ export function startKeyList() {
     let isNew = false;
     try {
       if (!(await mayList(signal))) return;
-      const read = await listKeys(prefix, starts.at(-1)?.cursor ?? '', { folders: !flat });
+      const read = await listKeys(prefix, cursors.at(-1) ?? '', { folders: !flat });
       if (signal.aborted) return;
       isNew = page === null;
       page = read;
@@ -121,20 +118,19 @@ function showPath() {
   setChildren(byId('path'), steps);
 }
 
-const skippedKeys = () => starts.at(-1)?.skipped ?? 0;
-
 function show() {
   showEntries(entries());
-  // The server counts from the start of the page. It counts keys, and not folders.
-  const count = skippedKeys() + (page?.count ?? 0);
-  const number = starts.length + 1;
-  const pages = page?.cursor ? Math.ceil(count / PAGE_KEYS) : number;
+  const number = cursors.length + 1;
+  // The server counts keys, and not folders.
+  const pages = page?.cursor ? cursors.length + Math.ceil(page.count / PAGE_KEYS) : number;
   const total = flat || !page?.cursor ? ` of ${grouped(pages)}` : '';
-  setText(byId('key-count'), page ? grouped(count) : '');
+  setText(byId('key-count'), page ? grouped(page.total) : '');
   setText(byId('page-number'), page ? `page ${number}${total}` : '');
+  setText(byId('no-keys'),
+    page?.total ? 'The keys of this page were deleted. Previous shows the others.' : 'no keys');
   byId('no-keys').hidden = page?.count !== 0;
   // Unlike `disabled`, this leaves the focus on the button.
-  byId('previous-page').ariaDisabled = String(starts.length === 0);
+  byId('previous-page').ariaDisabled = String(cursors.length === 0);
   byId('next-page').ariaDisabled = String(!page?.cursor);
 }
 
@@ -168,9 +164,9 @@ function showEntries(shown) {
   if (focused && focused !== tabStop) (list.querySelector('a') ?? input).focus();
 }
 
-/** @param {Start[]} newStarts */
-function turnPage(newStarts) {
-  starts = newStarts;
+/** @param {string[]} newCursors */
+function turnPage(newCursors) {
+  cursors = newCursors;
   forgetPage();
   startKeyList();
 }
@@ -190,11 +186,9 @@ input.oninput = () => {
   clearTimeout(typing);
   typing = window.setTimeout(applyPrefix, TYPING_PAUSE_MS);
 };
-byId('previous-page').onclick = () => turnPage(starts.slice(0, -1));
+byId('previous-page').onclick = () => turnPage(cursors.slice(0, -1));
 byId('next-page').onclick = () => {
-  if (!page?.cursor) return;
-  const onPage = page.folders.reduce((sum, { count }) => sum + count, page.items.length);
-  turnPage([...starts, { cursor: page.cursor, skipped: skippedKeys() + onPage }]);
+  if (page?.cursor) turnPage([...cursors, page.cursor]);
 };
 flatBox.onchange = () => {
   location.hash = linkTo({ flat: flatBox.checked });

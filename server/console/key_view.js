@@ -2,7 +2,7 @@
 import { escaped, readable } from './bytes.js';
 import { confirmDeletion } from './deletion.js';
 import { byId, element, pair, setChildren, setText } from './dom.js';
-import { openEditor } from './editor.js';
+import { openDraft, openEditor } from './editor.js';
 import { followKey } from './follow_key.js';
 import { amount, grouped } from './format.js';
 import { openHistory } from './key_history.js';
@@ -30,6 +30,7 @@ let shown = null;
 /** Null until the server has answered. @type {boolean | null} */
 let readOnly = null;
 let showsAll = false;
+let revealed = true;
 let leases = new LeaseStatuses();
 let following = new AbortController();
 let frame = 0;
@@ -44,9 +45,9 @@ export function startKeyView() {
     key = currentRoute().key;
     state = { stale: false, problem: '' };
     readOnly = null;
-    showsAll = false;
+    showsAll = revealed = false;
     show();
-    byId('selection').scrollIntoView({ block: 'nearest' });
+    reveal();
   } else if (!following.signal.aborted) {
     return;
   }
@@ -59,6 +60,11 @@ export function startKeyView() {
   });
   checkRights(following.signal);
   followLease(following.signal);
+}
+
+/** Scrolls to the value, which stands below the list on a narrow screen. */
+function reveal() {
+  byId('selection').scrollIntoView({ block: 'nearest' });
 }
 
 /** @param {AbortSignal} signal */
@@ -114,6 +120,10 @@ function show() {
     if (!offered && button === document.activeElement) byId('key-name').focus();
     button.hidden = !offered;
   }
+  // The panel has its full height only with the value and the buttons.
+  if (revealed || readOnly === null || (item === undefined && !problem)) return;
+  revealed = true;
+  reveal();
 }
 
 function showItem() {
@@ -131,6 +141,7 @@ function showItem() {
   const facts = kubernetesFacts(value).map(([name, fact]) => pair(name, fact));
   if (shown) facts.push(pair('version', grouped(shown.version)));
   if (shown) facts.push(pair('rev', grouped(shown.revision)));
+  if (exact.marked) facts.push(pair('begins with', 'byte-order mark'));
   if (exact.notation === 'crlf') facts.push(pair('line ends', 'CRLF'));
   if (used?.format === 'JSON') facts.push(pair('shown as', 'formatted JSON'));
   if (used?.format === 'protobuf') facts.push(pair('shown as', 'protobuf fields'));
@@ -148,7 +159,14 @@ function select(written) {
   else location.hash = listed ? linkTo({ key: written }) : linkToKey(written);
 }
 
+/** @param {import('./editor.js').Draft} draft */
+export const resumeEditing = (draft) => openDraft(draft, select);
+
 exactBox.onchange = showItem;
+byId('key-list').addEventListener('click', ({ target }) => {
+  // The link of the selected key does not change the route.
+  if (target instanceof Element && target.closest('[aria-current=true]')) reveal();
+});
 byId('new-key').onclick = () => openEditor(currentRoute().prefix, null, select);
 byId('edit').onclick = () => openEditor(key, shown, select);
 byId('delete').onclick = () => shown && confirmDeletion(shown, select);

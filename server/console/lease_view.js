@@ -2,7 +2,9 @@
 import { escaped } from './bytes.js';
 import { byId, element, messageOf, onSubmit, pair, setChildren, setText } from './dom.js';
 import { grouped } from './format.js';
-import { etcdIdOf, forgetLeaseList, LeaseStatuses, listLeases, timeLeft } from './leases.js';
+import {
+  etcdIdOf, findLease, forgetLeaseList, idOf, LeaseStatuses, listLeases, timeLeft,
+} from './leases.js';
 import { LockTable } from './lock_table.js';
 import { isInQueue } from './locks.js';
 import { permissions } from './permissions.js';
@@ -17,9 +19,6 @@ const PAGE_LEASES = 20;
 // A list that is reused for longer shows its age.
 const OLD_LIST_MS = 10_000;
 const input = byId('lease-id', HTMLInputElement);
-
-/** Returns 0 if the text is not a lease's id. @param {string} text */
-const idOf = (text) => (/^\d{1,20}$/.test(text) && BigInt(text) < 1n << 64n ? BigInt(text) : 0n);
 
 /** @param {Bytes} key */
 const keyLink = (key) => element('a', { href: linkToKey(key) }, keyElement(key));
@@ -50,9 +49,9 @@ class LeaseView {
 
   constructor() {
     onSubmit(byId('lease-form'), async () => {
-      const typed = input.value.trim();
-      if (!idOf(typed)) throw new Error("Enter a lease's id, a decimal number such as 19.");
-      location.hash = linkTo({ lease: typed });
+      const id = await findLease(input.value.trim());
+      if (!id) throw new Error("Enter a lease's id, such as 19, or the id that etcdctl prints.");
+      location.hash = linkTo({ lease: String(id) });
     });
     byId('previous-leases').onclick = () => this.#turnPage(this.#page - 1);
     byId('next-leases').onclick = () => this.#turnPage(this.#page + 1);

@@ -154,3 +154,43 @@ export function etcdIdOf(id) {
   const setsBit = (rest === 0n) === (id !== rest);
   return BigInt.asIntN(64, rest / bit << 32n | (setsBit ? bit : 0n) | rest % bit).toString(16);
 }
+
+/** Reverses etcdIdOf(), like kv::lease_of_etcd_id(). @param {bigint} etcdId */
+function leaseOfEtcdId(etcdId) {
+  const bit = 1n << 31n;
+  const bits = BigInt.asUintN(64, etcdId);
+  const rest = (bits >> 32n) * bit | bits % bit;
+  const isHigh = (rest === 0n) === ((bits & bit) !== 0n);
+  return (isHigh ? 1n << 63n : 0n) | rest;
+}
+
+/** Returns 0 if the text is not a lease's id in anchor's own API. @param {string} text */
+export const idOf = (text) =>
+  (/^\d{1,20}$/.test(text) && BigInt(text) < 1n << 64n ? BigInt(text) : 0n);
+
+/** Returns the leases that a typed id can mean, the likeliest first. @param {string} text */
+function meaningsOf(text) {
+  const [, minus, digits] = /^(-?)(?:0x)?([\da-f]{1,16})$/i.exec(text) ?? [];
+  const hex = digits ? leaseOfEtcdId(BigInt(`0x${digits}`) * (minus ? -1n : 1n)) : 0n;
+  // etcdctl prints 16 hexadecimal digits, and in JSON a decimal number.
+  const decimal = /^-?\d{1,19}$/.test(text) ? leaseOfEtcdId(BigInt(text)) : 0n;
+  if (digits?.length === 16 && text.startsWith('0')) return [hex].filter(Boolean);
+  return [idOf(text), hex, decimal].filter(Boolean);
+}
+
+/**
+ * Returns the lease with an id of anchor's or of etcd's API, or 0 if the text is no id. Digits can
+ * be either, so a lease that exists is preferred. Throws an ApiError.
+ * @param {string} text
+ */
+export async function findLease(text) {
+  const ids = meaningsOf(text);
+  if (ids.length > 1) {
+    const statuses = new LeaseStatuses();
+    // The statuses of users other than root come from the list, which may be old.
+    if (!(await permissions()).isRoot) forgetLeaseList();
+    await statuses.refresh(ids, AbortSignal.timeout(LIST_TIMEOUT_MS));
+    return ids.find((id) => statuses.get(id)?.state === 'live') ?? ids[0];
+  }
+  return ids[0] ?? 0n;
+}

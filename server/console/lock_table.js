@@ -3,7 +3,7 @@ import { escaped, unescaped } from './bytes.js';
 import { byId, element, messageOf, onSubmit, setChildren, setText } from './dom.js';
 import { grouped } from './format.js';
 import { timeLeft } from './leases.js';
-import { listLocks, LOCK_PREFIX, nameOf, readLock } from './locks.js';
+import { listLocks, LOCK_PREFIX, nameOf, prefixesFor, readLock } from './locks.js';
 import { permissions } from './permissions.js';
 import { keyElement, leaseLink } from './phrases.js';
 import { repeat } from './repeat.js';
@@ -100,7 +100,7 @@ export class LockTable {
   show() {
     const page = this.#page;
     setChildren(byId('lock-rows'), page?.locks.map((lock) => row(lock, this.#statuses)) ?? []);
-    byId('no-locks').hidden = page?.locks.length !== 0;
+    byId('no-locks').hidden = page?.locks.length !== 0 || page.next !== null;
     setText(byId('locks-note'), this.#note);
     byId('locks-footer').hidden = this.#starts.length === 0 && !page?.next;
     setText(byId('locks-page'), `page ${this.#starts.length + 1}`);
@@ -131,19 +131,24 @@ export class LockTable {
 
   async #read() {
     const prefix = this.#prefix;
-    const page = await listLocks(prefix, this.#starts.at(-1) ?? '');
+    const prefixes = prefixesFor(prefix);
+    const page = await listLocks(prefixes, this.#starts.at(-1) ?? '');
     // The locks of etcd's clients can be anywhere, and a search of all keys would cost too much.
     const elsewhere = prefix === LOCK_PREFIX && this.#starts.length === 0
       ? this.#foldersOfLeases().filter((folder) => !folder.startsWith(prefix)) : [];
-    for (const folder of [...new Set(elsewhere)].slice(0, MOST_FOUND_BY_LEASES).sort()) {
+    const folders = [...new Set(elsewhere)];
+    for (const folder of folders.slice(0, MOST_FOUND_BY_LEASES).sort()) {
       const lock = await readLock(folder);
       if (lock.queue?.length !== 0) page.locks.push(lock);
     }
     const may = await permissions();
-    const share = may.allowsPart(prefix) ? 'only some' : 'none';
+    const share = prefixes.some((each) => may.allowsPart(each)) ? 'only some' : 'none';
     const notes = [
       page.stale && STALE_NOTE,
-      !may.allowsList(prefix) && `You may read ${share} of the keys with this prefix.`,
+      !prefixes.every((each) => may.allowsList(each)) &&
+        `You may read ${share} of the keys with this prefix.`,
+      folders.length > MOST_FOUND_BY_LEASES &&
+        "The leases on this page are in more locks of etcd's clients; search for their prefix.",
       page.gaveUp && `The search stopped after ${grouped(page.keysRead)} keys; Next continues it.`,
     ];
     return { page, note: notes.filter(Boolean).join(' ') };

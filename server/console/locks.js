@@ -58,15 +58,33 @@ export async function readLock(folder) {
 }
 
 /**
- * Groups the readable keys from `start` on into queues, until a page is full.
- * @param {Bytes} prefix @param {Bytes} start
+ * Returns the disjoint prefixes of the keys to search, since the text may begin a name or a key.
+ * @param {Bytes} text
  */
-async function findQueues(prefix, start) {
+export function prefixesFor(text) {
+  const ofName = LOCK_PREFIX + text;
+  return ofName.startsWith(text) ? [text] : [ofName, text];
+}
+
+/** Yields the pages of readable keys. @param {Bytes[]} prefixes @param {Bytes} start */
+async function* scanFrom(prefixes, start) {
+  const may = await permissions();
+  const first = Math.max(0, prefixes.findIndex((prefix) => start.startsWith(prefix)));
+  for (const prefix of prefixes.slice(first)) {
+    const ranges = may.readableParts(prefix, start.startsWith(prefix) ? start : '');
+    yield* scanKeys(prefix, ranges, { folders: false });
+  }
+}
+
+/**
+ * Groups the readable keys from `start` on into queues, until a page is full.
+ * @param {Bytes[]} prefixes @param {Bytes} start
+ */
+async function findQueues(prefixes, start) {
   /** @type {Map<Bytes, Item[]>} */
   const queues = new Map();
   const found = { queues, keysRead: 0, stale: false };
-  const ranges = (await permissions()).readableParts(prefix, start);
-  for await (const { items, stale } of scanKeys(prefix, ranges, { folders: false })) {
+  for await (const { items, stale } of scanFrom(prefixes, start)) {
     found.stale ||= stale;
     for (const item of items) {
       if (found.keysRead === MOST_KEYS) return { ...found, next: item.key, gaveUp: true };
@@ -83,15 +101,15 @@ async function findQueues(prefix, start) {
   return { ...found, next: null, gaveUp: false };
 }
 
-/** @param {Bytes} prefix @param {Bytes} start @returns {Promise<LockPage>} */
-export async function listLocks(prefix, start) {
+/** @param {Bytes[]} prefixes @param {Bytes} start @returns {Promise<LockPage>} */
+export async function listLocks(prefixes, start) {
   const may = await permissions();
-  const { queues, ...page } = await findQueues(prefix, start);
+  const { queues, ...page } = await findQueues(prefixes, start);
   const locks = [];
   for (const [folder, items] of queues) {
     // The holder may be among the keys that the search has not seen.
-    const complete = folder.startsWith(prefix) && may.allowsList(folder) &&
-      !start.startsWith(folder) && !page.next?.startsWith(folder);
+    const complete = prefixes.some((prefix) => folder.startsWith(prefix)) &&
+      may.allowsList(folder) && !start.startsWith(folder) && !page.next?.startsWith(folder);
     locks.push(complete ? { folder, queue: inOrder(items) } : await readLock(folder));
   }
   return { ...page, locks: locks.filter(({ queue }) => queue?.length !== 0) };

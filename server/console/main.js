@@ -1,4 +1,5 @@
 // Starts the console, and decides which view is shown and kept up to date.
+import { ended } from './api.js';
 import { followClients } from './clients.js';
 import { followCluster } from './cluster.js';
 import { byId } from './dom.js';
@@ -48,9 +49,10 @@ function showView() {
     link.href = linkTo({ view: name });
     link.ariaCurrent = String(name === view);
   }
-  loadTable(isSigningIn() || (needsMonitor(view) && cluster !== 'shown') ? '' : view);
+  const idle = isSigningIn() || ended.aborted;
+  loadTable(idle || (needsMonitor(view) && cluster !== 'shown') ? '' : view);
   // A tab in the background holds no watch. It still follows the cluster, for its title.
-  if (view === 'keys' && !document.hidden && !isSigningIn()) {
+  if (view === 'keys' && !document.hidden && !idle) {
     startKeyList();
     startKeyView();
   } else {
@@ -64,7 +66,7 @@ function restart() {
   polling = new AbortController();
   cluster = 'waiting';
   showView();
-  if (isSigningIn()) return;
+  if (isSigningIn() || ended.aborted) return;
   followCluster(polling.signal, (availability) => {
     if (availability === cluster) return;
     cluster = availability;
@@ -75,5 +77,6 @@ function restart() {
 
 addEventListener('hashchange', showView);
 document.addEventListener('visibilitychange', showView);
+ended.addEventListener('abort', restart);
 setUpSignIn(restart);
 restart();

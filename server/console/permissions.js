@@ -1,6 +1,6 @@
 // Reads what the user may do. The console asks for nothing else, since each refusal goes into the
 // audit log.
-import { ask } from './api.js';
+import { ask, requests } from './api.js';
 import { decoded } from './store.js';
 
 /** @import {Bytes} from './bytes.js' */
@@ -92,7 +92,10 @@ export function forgetPermissions() {
 /** Returns the user's permissions, or throws an ApiError. It needs no quorum. */
 export function permissions() {
   if (!last || performance.now() - last.at > FRESH_MS) {
-    const answer = ask('auth?consistency=stale').then(({ json }) => new Permissions(json));
+    const answer = ask('auth?consistency=stale').then(({ json }) => {
+      requests.dispatchEvent(new CustomEvent('user', { detail: json.user ?? '' }));
+      return new Permissions(json);
+    });
     last = { answer, at: performance.now() };
   }
   return last.answer;

@@ -1,7 +1,7 @@
-// Reads, watches and writes keys. Keys travel in parameters and bodies, never in a path, where the
-// browser would resolve "..".
-import { ask, chunksOf, send } from './api.js';
-import { fromText, toUrl } from './bytes.js';
+// Reads, watches and writes keys. Where possible, keys travel in parameters and bodies, because the
+// browser resolves ".." in a path.
+import { ask, chunksOf, send, statusOf } from './api.js';
+import { fromText, toArray, toUrl } from './bytes.js';
 
 /** @import {ApiError} from './api.js' */
 /** @import {Bytes} from './bytes.js' */
@@ -14,6 +14,8 @@ import { fromText, toUrl } from './bytes.js';
 export const PAGE_KEYS = 100;
 export const STALE_NOTE =
   'Stale read: this server has not caught up with a leader, and may lack newer writes.';
+export const VALUE_BYTES = 1 << 20;
+export const LARGE_VALUE_BYTES = 3 << 19;
 const SCAN_KEYS = 500;
 const STALE_MS = 3000;
 const VALUE_TIMEOUT_MS = 30_000;
@@ -66,13 +68,16 @@ async function readRange(query, timeoutMs) {
 
 /**
  * Returns a page of keys without values. With `folders`, these are the keys and folders of one
- * level, and the server leaves out what the user may not read.
+ * level, and the server leaves out what the user may not read. `count` includes the later pages,
+ * and `total` also the earlier ones.
  * @param {Bytes} prefix @param {string} cursor empty for the first page
  * @param {{folders: boolean}} options
  */
-export function listKeys(prefix, cursor, { folders }) {
-  return readRange(
-    `prefix=${toUrl(prefix)}&cursor=${cursor}&folders=${folders}&keys=true&limit=${PAGE_KEYS}`);
+export async function listKeys(prefix, cursor, { folders }) {
+  const query = `prefix=${toUrl(prefix)}&folders=${folders}&keys=true`;
+  const page = await readRange(`${query}&cursor=${cursor}&limit=${PAGE_KEYS}`);
+  const first = cursor ? await readRange(`${query}&limit=1`) : page;
+  return { ...page, total: first.count };
 }
 
 /**
@@ -150,6 +155,7 @@ async function readEvents(query, signal, onEvent) {
  * @property {Version[]} versions the newest first
  * @property {boolean} more whether the cluster has older versions than these
  * @property {number} oldest the oldest revision that is not compacted
+ * @property {boolean} stale whether newer versions may be missing
  */
 
 /**
@@ -158,7 +164,7 @@ async function readEvents(query, signal, onEvent) {
  * @returns {Promise<KeyHistory>}
  */
 export async function readHistory(key, most, signal) {
-  const { item, revision } = await readKey(key, { withValue: true });
+  const { item, revision, stale } = await readKey(key, { withValue: true });
   /** @param {Item} kept @returns {Version} */
   const firstKnown = (kept) =>
     ({ revision: kept.revision, item: kept, ...(kept.version === 1 && { before: null }) });
@@ -177,49 +183,86 @@ export async function readHistory(key, most, signal) {
     more ||= versions.length > most;
     if (more) versions.shift();
   });
-  if (!complete) throw new Error('The history could not be read to its end. Try again.');
+  if (!complete) throw new Error('the server has ended it early; try again');
   if (versions.length === 0 && item) versions.push(firstKnown(item));
-  return { versions: versions.reverse(), more, oldest };
+  return { versions: versions.reverse(), more, oldest, stale };
 }
 
+/** @param {object} body */
+const transact = async (body) =>
+  (await ask('txn', { body, timeoutMs: VALUE_TIMEOUT_MS, parse })).json;
+
+/** Returns the item of a transaction's first get. @param {any} answer @returns {Item | null} */
+const itemIn = (answer) => answer.results[0].kvs.map(itemOf)[0] ?? null;
+
 /**
- * Writes a key with its lease, or deletes it, if it has not changed. `done` is also true if the key
- * already has the wanted state, so that an attempt with an unknown outcome can be repeated.
- * @param {Bytes} key
- * @param {Item | null} expected null if the key must not exist
- * @param {Bytes | null} value null to delete the key
- * @param {bigint} lease that of `expected`, or 0
- * @returns {Promise<{done: boolean, found: Item | null}>} `found` was there instead of `expected`
+ * Like swapLarge(), for other values and for deletions.
+ * @param {Bytes} key @param {Item | null} expected @param {Bytes | null} value
  */
-export async function compareAndSwap(key, expected, value, lease = expected?.lease ?? 0n) {
+async function swap(key, expected, value) {
   const named = keyFields(key);
-  // JSON.stringify() cannot write all ids that etcd's clients may choose.
-  const leased = lease <= Number.MAX_SAFE_INTEGER ? { lease: Number(lease) } : { keep_lease: true };
+  // A key's own TTL cannot be named by its lease's id.
+  const leased = expected?.lease ? { keep_lease: true } : {};
   const write = value === null
     ? { op: 'delete' }
     : { op: 'put', value: btoa(value), encoding: 'base64', ...leased };
-  const body = {
+  const answer = await transact({
     compare: [{ ...named, target: 'mod_revision', op: '=', value: expected?.revision ?? 0 }],
     success: [{ ...named, ...write }],
     failure: [{ ...named, op: 'get' }],
-  };
-  const { json } = await ask('txn', { body, timeoutMs: VALUE_TIMEOUT_MS, parse }).catch((error) => {
-    throw new Error(explainFailedWrite(error, lease));
   });
-  if (json.succeeded) return { done: true, found: null };
-  const [found = null] = json.results[0].kvs.map(itemOf);
-  return { done: (found?.value ?? null) === value, found };
+  return answer.succeeded ? null : { found: itemIn(answer) };
 }
 
-/** @param {ApiError} error @param {bigint} lease */
-function explainFailedWrite(error, lease) {
+/**
+ * Writes a value that is too large for a transaction. Returns null if the key was as expected.
+ * @param {Bytes} key @param {Item | null} expected @param {Bytes} value
+ */
+async function swapLarge(key, expected, value) {
+  const lease = expected?.lease ? `&lease=${expected.lease}` : '';
+  const name = toUrl(key).replaceAll('/', '%2f');
+  try {
+    await send(`kv/${name}?large=true&cas=${expected?.revision ?? 0}${lease}`,
+      AbortSignal.timeout(VALUE_TIMEOUT_MS), new Blob([toArray(value)]));
+    return null;
+  } catch (error) {
+    if (statusOf(error) !== 412) throw error;
+    return { found: itemIn(await transact({ success: [{ ...keyFields(key), op: 'get' }] })) };
+  }
+}
+
+/**
+ * Writes a key with the lease that it has, or deletes it, if it has not changed. `done` is also
+ * true if the key already has the wanted state, so that an attempt with an unknown outcome can be
+ * repeated.
+ * @param {Bytes} key
+ * @param {Item | null} expected null if the key must not exist
+ * @param {Bytes | null} value null to delete the key
+ * @returns {Promise<{done: boolean, found: Item | null}>} `found` was there instead of `expected`
+ */
+export async function compareAndSwap(key, expected, value) {
+  const isLarge = value !== null && value.length > VALUE_BYTES;
+  if (isLarge && (key === '.' || key === '..')) {
+    throw new Error('Nothing was changed: a browser cannot write over 1 MiB to this key. ' +
+      "Use 'anchorctl put'.");
+  }
+  const conflict = await (isLarge ? swapLarge(key, expected, value) : swap(key, expected, value))
+    .catch((error) => {
+      throw new Error(explainFailedWrite(error, isLarge));
+    });
+  if (!conflict) return { done: true, found: null };
+  return { done: (conflict.found?.value ?? null) === value, found: conflict.found };
+}
+
+/** @param {ApiError} error @param {boolean} isLarge */
+function explainFailedWrite(error, isLarge) {
   if (error.outcome === 'unknown') {
     return `Outcome unknown: ${error.message}. The change may take effect, now or later. ` +
       'Trying again is safe.';
   }
-  if (error.status === 404) {
-    return `Nothing was changed: lease ${lease} cannot be kept, because it has expired or is the ` +
-      "key's own TTL. To write the key with a new TTL, use 'anchorctl put --ttl'.";
+  if (error.status === 404 && isLarge) {
+    return "Nothing was changed: the key's lease has expired, or is the key's own TTL, which a " +
+      'value above 1 MiB cannot have.';
   }
   return `Nothing was changed: ${error.message}`;
 }

@@ -64,3 +64,17 @@ export function showNoVerdict(label, cause, next) {
   showBackups([]);
   setChildren(byId('summary'), []);
 }
+
+/** Fills the emptied page. @param {string} own @param {string} other the ids of the clusters */
+export function showOtherCluster(own, other) {
+  const reload = element('button', { class: 'primary' }, 'Reload');
+  reload.addEventListener('click', () => location.reload());
+  document.title = 'OTHER CLUSTER · anchor';
+  document.body.replaceChildren(element('main', {},
+    element('section', { class: 'banner', 'data-tone': 'bad', role: 'alert' },
+      element('h1', { id: 'verdict' }, 'Another cluster answers at this address'),
+      element('p', {}, `This page was opened for cluster ${own}, but ${location.host} now leads ` +
+        `to cluster ${other}. The page has stopped, and has forgotten its data and credentials.`),
+      element('p', {}, 'Check your tunnel or proxy, and then reload the page.'),
+      element('p', {}, reload))));
+}

@@ -1,5 +1,5 @@
 // Shows how a version of a key differs from the one before, and says what is left out.
-import { escaped, readable } from './bytes.js';
+import { readable, withEscapes } from './bytes.js';
 import { element } from './dom.js';
 import { grouped } from './format.js';
 import { diffLines } from './line_diff.js';
@@ -16,14 +16,16 @@ const CONTEXT_CHARACTERS = 100;
 // Browsers take seconds to lay out much more.
 const MOST_LINES = 2000;
 const LINE_CHARACTERS = 4000;
+const FORMAT_NOTES =
+  { JSON: 'JSON is formatted.', protobuf: 'Protobuf is shown by field numbers.' };
 
 /** @param {Values} values */
 function exactTexts(values) {
   const texts = values.map((value) => (value === undefined ? undefined : readable(value)));
-  // A change of line ends or to binary data is visible only with escapes on both sides.
-  const mixed = new Set(texts.flatMap((each) => each?.notation ?? [])).size > 1;
+  // A change of line ends, of the byte-order mark or to binary data is visible only with escapes.
+  const mixed = new Set(texts.flatMap((each) => (each ? `${each.notation} ${each.marked}` : [])));
   return values.map((value, side) =>
-    (mixed && value !== undefined ? escaped(value, { keepNewlines: true }) : texts[side]?.text));
+    (mixed.size > 1 && value !== undefined ? withEscapes(value) : texts[side])?.text);
 }
 
 /** Returns null unless the values can be formatted in the same way. @param {Values} values */
@@ -110,16 +112,33 @@ export function versionDiff({ before, item }, exact) {
   const types = values.map((value) =>
     kubernetesFacts(value ?? '').map(([, name]) => name).join(' '));
   const notes = [
-    before === undefined && 'The version before is gone, so this is the whole value.',
+    before === undefined && 'The version before is gone, so nothing is compared.',
     before && values[0] === values[1] && 'The same value was written again.',
     hidesChange && (laidOut.format === 'JSON' ? 'Only white space differs.'
       : "The object's fields are the same; only its envelope or encoding differs."),
     used?.format === 'protobuf' && types[0] && types[1] && types[0] !== types[1] &&
       `The object's type has changed from ${types[0]} to ${types[1]}.`,
-    used?.format === 'JSON' && 'JSON is formatted.',
-    used?.format === 'protobuf' && 'Protobuf is shown by field numbers.',
+    used && FORMAT_NOTES[used.format],
     !minimal && 'The values differ too much to compare them line by line: all lines from the ' +
       'first to the last difference are marked as changed.',
   ].filter((note) => typeof note === 'string');
   return { elements: lineElements(lines), notes, hasFormat: laidOut !== null && !hidesChange };
+}
+
+/**
+ * Returns the same as versionDiff(), but with all of one value.
+ * @param {Bytes} value @param {boolean} exact
+ */
+export function wholeVersion(value, exact) {
+  const laidOut = formatted(value);
+  const used = exact ? null : laidOut;
+  const plain = readable(value);
+  const notes = [
+    used && FORMAT_NOTES[used.format],
+    (used ? used.hasEscapes : plain.notation === 'escapes') && '\\xNN is a byte.',
+    plain.marked && 'The value begins with a byte-order mark.',
+    plain.notation === 'crlf' && 'Its lines end with CRLF.',
+  ].filter((note) => typeof note === 'string');
+  const elements = [element('span', {}, (used ?? plain).text)];
+  return { elements, notes, hasFormat: laidOut !== null };
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assertAccessible, follow, openConsole, press, shows } from './browser.js';
-import { startCluster } from './servers.js';
+import { openTunnel, startCluster } from './servers.js';
 
 const PASSWORD = 'pass:wörd';
 
@@ -81,6 +81,100 @@ test('offers what the rights allow, and keeps typed text across a sign-in', asyn
   assert.equal((await server.get('app/stock'))?.version, 2);
 });
 
+test('signs in with a password beside a wrong token, and the other way round', async (t) => {
+  const server = await startGuardedServer(t);
+  const page = await openConsole(t, server);
+  await signIn(page, { Token: 'wrong', User: 'shop', Password: PASSWORD });
+  await shows(page, '#sign-out', 'Sign out shop');
+  assert.equal(await page.evaluate(() => sessionStorage.length), 0);
+  await Promise.all([page.waitForEvent('load'), press(page, 'Sign out shop')]);
+  await signIn(page, { Token: server.token, User: 'shop', Password: 'wrong' });
+  await shows(page, '#sign-out', 'Sign out root');
+});
+
+/** Returns all that the page holds, visible or not. @param {import('playwright-core').Page} page */
+const contentOf = (page) => page.evaluate(() => [document.documentElement.outerHTML,
+  ...[...document.querySelectorAll('input'), ...document.querySelectorAll('textarea')]
+    .map(({ value }) => value), ...Object.values(sessionStorage)].join('\n'));
+
+test('leaves neither a history nor typed text to the next user', async (t) => {
+  const server = await startGuardedServer(t);
+  await server.put('secret', 'swordfish');
+  const page = await openConsole(t, server, '#keys?key=secret');
+  for (const button of ['History', 'Edit']) {
+    const token = await server.ctl('user', 'add', 'admin', '--role', 'root');
+    await signIn(page, { Token: token });
+    await shows(page, '#value', 'swordfish');
+    await press(page, button);
+    if (button === 'Edit') await page.keyboard.type(' and more');
+    else await shows(page, '#history-diff', /swordfish/);
+    await server.request('DELETE', 'auth/users/admin');
+    await shows(page, '#sign-in-problem', /no longer valid/);
+    assert.doesNotMatch(await contentOf(page), /swordfish|HEALTHY/);
+    await signIn(page, { User: 'shop', Password: PASSWORD });
+    await shows(page, '#value-note', /you may not read this key/);
+    assert.equal(await page.locator('dialog[open]').count(), 0);
+    assert.doesNotMatch(await contentOf(page), /swordfish|HEALTHY/);
+    await Promise.all([page.waitForEvent('load'), press(page, 'Sign out shop')]);
+  }
+});
+
+test('forgets what it has shown when access control is switched on', async (t) => {
+  const [server] = await startCluster(t, 1);
+  await server.put('secret', 'swordfish');
+  const page = await openConsole(t, server, '#keys?key=secret');
+  await shows(page, '#value', 'swordfish');
+  server.token = await server.ctl('user', 'add', 'root', '--role', 'root');
+  await server.ctl('auth', 'enable', '--insecure-peers');
+  await shows(page, '#sign-in-title', /Sign in/);
+  assert.doesNotMatch(await contentOf(page), /swordfish/);
+});
+
+/** @param {import('./servers.js').Server} server @returns {Promise<string>} */
+const clusterIdOf = async (server) => JSON.parse(await server.request('GET', 'status')).cluster_id;
+
+test('stops and forgets everything when another cluster takes over its address', async (t) => {
+  const server = await startGuardedServer(t);
+  const [other] = await startCluster(t, 1);
+  for (const each of [server, other]) await each.put('app/stock', 'swordfish');
+  const tunnel = await openTunnel(t, server);
+  const page = await openConsole(t, tunnel, '#keys?key=app/stock');
+  await signIn(page, { Token: server.token });
+  await press(page, 'Edit');
+  await page.keyboard.type('!');
+  // The write is the first request that reaches the other cluster.
+  await page.route(/\/(auth|cluster|kv\/|watch)\?/, (route) => route.abort());
+  tunnel.leadTo(other);
+  await press(page, 'Save');
+  const ids = `${await clusterIdOf(server)}.*${await clusterIdOf(other)}`;
+  await shows(page, '[role=alert]', RegExp(`${ids}.*reload`));
+  assert.equal((await other.get('app/stock'))?.version, 1);
+  assert.doesNotMatch(await contentOf(page), RegExp(`swordfish|${server.token}`));
+  await assertAccessible(page);
+
+  await page.unrouteAll();
+  await press(page, 'Reload');
+  await shows(page, '#cluster-id', (await clusterIdOf(other)).slice(0, 8));
+});
+
+test('sends a stored token to no other cluster after a reload', async (t) => {
+  const server = await startGuardedServer(t);
+  const other = await startGuardedServer(t);
+  const tunnel = await openTunnel(t, server);
+  const page = await openConsole(t, tunnel);
+  await signIn(page, { Token: server.token });
+  await shows(page, '#nodes th', 'n1');
+  await page.goto(`http://${tunnel.address}/livez`);
+  tunnel.leadTo(other);
+  /** @type {string[]} */
+  const sent = [];
+  page.on('request', (request) => sent.push(request.headers().authorization ?? ''));
+  await page.goto(`http://${tunnel.address}/console`);
+  await shows(page, '#sign-in-title', /Sign in/);
+  assert.equal(sent.join(''), '');
+  assert.equal(await page.evaluate(() => sessionStorage.length), 0);
+});
+
 test("shows a user's own leases and readable locks, and asks for no others", async (t) => {
   const server = await startGuardedServer(t);
   await server.ctl('role', 'set', 'jobs', '--read', 'lock/jobs/', '--write', 'lock/jobs/',
@@ -101,6 +195,9 @@ test("shows a user's own leases and readable locks, and asks for no others", asy
   await page.click('#key-lease a');
   await shows(page, '#lease-state', /not among yours/);
   await shows(page, '#lease-rows th', String(lease));
+  await page.getByLabel('Id of a lease').fill((2 ** 31 + lease).toString(16));
+  await press(page, 'Show');
+  await shows(page, '#lease-title', `Lease ${lease}`);
   await shows(page, '#locks-note', /only some/);
   await shows(page, '#lock-rows tr',
     /^jobs\/alease 1not yours.*\njobs\/blease 259 min.*\npartThe holder is unk.*$/);

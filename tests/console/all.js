@@ -4,6 +4,7 @@ import { browser } from './browser.js';
 import './cluster_test.js';
 import './incidents_test.js';
 import './keys_test.js';
+import './history_test.js';
 import './folders_test.js';
 import './values_test.js';
 import './leases_test.js';

@@ -6,7 +6,6 @@ import { chromium } from 'playwright-core';
 import { eventually, PATIENCE_MS, run } from './servers.js';
 
 /** @import {Page} from 'playwright-core' */
-/** @import {Server} from './servers.js' */
 
 await run('which', ['chromium']).catch(() => {
   throw new Error('chromium is not in PATH; install the Debian package chromium');
@@ -19,7 +18,7 @@ export const browser = await chromium.launch({
 /**
  * Opens the console in a new profile. The test fails if any page of the profile has a script error,
  * violates the content security policy, asks another host, or leaves cookies or local storage.
- * @param {import('node:test').TestContext} test @param {Server} server
+ * @param {import('node:test').TestContext} test @param {{address: string}} server
  */
 export async function openConsole(test, server, fragment = '') {
   const origin = `http://${server.address}/`;
@@ -70,6 +69,25 @@ export const press = (page, name) => page.getByRole('button', { name, exact: tru
 
 /** @param {Page} page @param {string} name */
 export const follow = (page, name) => page.getByRole('link', { name, exact: true }).click();
+
+/**
+ * Presses a button, answers the question that follows, and returns its text.
+ * @param {Page} page @param {string} name @param {'accept' | 'dismiss'} answer
+ */
+export async function pressAndAnswer(page, name, answer) {
+  const asked = page.waitForEvent('dialog').then(async (question) => {
+    await question[answer]();
+    return question.message();
+  });
+  await press(page, name);
+  return asked;
+}
+
+/** Opens the history, and selects a version. @param {Page} page @param {number} index */
+export async function openVersion(page, index) {
+  await press(page, 'History');
+  await page.selectOption('#history-versions', { index });
+}
 
 /** Runs axe-core in both themes. @param {Page} page */
 export async function assertAccessible(page) {

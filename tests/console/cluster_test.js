@@ -52,9 +52,28 @@ test('follows a leader change and failures with the verdicts of anchorctl', asyn
   await shows(page, '#value', 'hello');
   await shows(page, '#value-note', /^Stale read/);
   await shows(page, '#list-note', /^Stale read/);
+  await press(page, 'History');
+  await shows(page, '#history-problem', /^Cannot read the history: no leader/);
+  await press(page, 'Close');
   await page.getByRole('link', { name: 'Leases' }).click();
   await shows(page, '#locks-note', /^Stale read/);
   await shows(page, '#leases-note', /^Cannot list the leases/);
+});
+
+test('advises to resume a frozen server, and to start a dead one', async (t) => {
+  const [n1, n2, n3] = await startCluster(t, 3);
+  await eventually(() => n1.ctl('cluster', 'transfer', 'n1'));
+  const page = await openConsole(t, n2);
+  await shows(page, '#verdict', /^HEALTHY/);
+  await n1.freeze();
+  try {
+    await shows(page, '#next-step', /^n1 is frozen or cut off: resume or restart it/);
+    await n3.kill();
+    await shows(page, '#next-step', /^start n3 with its data directory; n1 is frozen .*any data$/);
+  } finally {
+    await n1.kill();
+  }
+  await shows(page, '#next-step', /^start n1 and n3 with their data directories; do not/);
 });
 
 test('marks its data as old while its server is down, and resumes', async (t) => {

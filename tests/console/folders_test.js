@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assertAccessible, follow, openConsole, press, shows } from './browser.js';
-import { startCluster } from './servers.js';
+import { eventually, startCluster } from './servers.js';
 
 test('shows one level of folders, with a path, live counts and the back button', async (t) => {
   const [server] = await startCluster(t, 1);
@@ -56,6 +56,39 @@ test('pages through folders and keys, and returns to the same page', async (t) =
   await shows(page, '#page-number', 'page 2 of 2');
   await page.getByLabel('Flat list').check();
   await shows(page, '#page-number', 'page 1 of 2');
+});
+
+test('counts all keys on a later page, and says when its keys are gone', async (t) => {
+  const [server] = await startCluster(t, 1);
+  await server.putAll(Array.from({ length: 250 }, (_, number) => `k${100 + number}`));
+  const page = await openConsole(t, server, '#keys?flat=true');
+  await shows(page, '#page-number', 'page 1 of 3');
+  await press(page, 'Next');
+  await shows(page, '#page-number', 'page 2 of 3');
+  await server.request('DELETE', 'kv/?start=k110&end=k200');
+  await shows(page, '#key-count', '160');
+  await server.request('DELETE', 'kv/?start=k200&end=l');
+  await shows(page, '#key-count', '10');
+  await shows(page, '#no-keys', /^The keys of this page were deleted/);
+  await press(page, 'Previous');
+  await shows(page, '#page-number', 'page 1 of 1');
+});
+
+test('scrolls to the value of a tapped key on a phone', async (t) => {
+  const [server] = await startCluster(t, 1);
+  await server.putAll(Array.from({ length: 30 }, (_, number) => `k${100 + number}`));
+  await server.put('a', 'one\n'.repeat(8));
+  const page = await openConsole(t, server, '#keys');
+  await page.setViewportSize({ width: 390, height: 720 });
+  await shows(page, '#health', 'HEALTHY');
+  for (let taps = 0; taps < 2; ++taps) {
+    await page.evaluate(() => scrollTo(0, 0));
+    await page.getByRole('link', { name: 'a rev' }).click();
+    await eventually(async () => {
+      const { y, height } = (await page.locator('#value').boundingBox()) ?? assert.fail();
+      assert.ok(y > 0 && y + height <= 720, `the value is at ${y}`);
+    });
+  }
 });
 
 test("fits a phone, with the selected key's name across its width", async (t) => {

@@ -33,6 +33,37 @@ test('marks a kill in the console and in the page of a report, where text stays 
   assert.equal(await report.locator('img').count(), 0);
 });
 
+test('counts failed requests with the loss of the quorum, also in a report', async (t) => {
+  const [n1, n2, n3] = await startCluster(t, 3);
+  await eventually(() => n1.ctl('cluster', 'transfer', 'n1'));
+  await eventually(async () => assert.match(await n1.ctl('events', '--since', '1h'), /lead/));
+  /** Waits until n1's record has an incident of six seconds. @param {RegExp} text */
+  const lasts = (text) => eventually(async () => {
+    /** @type {{incidents: {from_ms: number, until_ms: number}[]}} */
+    const { incidents } = JSON.parse(await n1.request('GET', 'record/history?period=1h'));
+    assert.ok(incidents.some((each) =>
+      text.test(JSON.stringify(each)) && each.until_ms - each.from_ms > 6000));
+  });
+  // Requests that fail just after a server's end are blamed on it in any case.
+  await n3.kill();
+  await lasts(/n3 did not answer/);
+  await n2.kill();
+  await lasts(/knew no leader/);
+  await eventually(async () => {
+    await assert.rejects(n1.put('a', ''));
+    assert.match(await n1.request('GET', 'record/history?period=1h'), /requests? failed/);
+  });
+
+  const html = join(scratch, 'quorum.html');
+  await n1.ctl('report', '--allow-partial', '--html', html);
+  const report = await browser.newPage();
+  t.after(() => report.close());
+  await report.goto(`file://${html}`);
+  for (const page of [await openConsole(t, n1, '#incidents'), report]) {
+    await shows(page, '.incidents li:has-text("failed")', /^.*no leader.*n[23].* did not answer.*$/);
+  }
+});
+
 test('draws a spike of one second among three days', async (t) => {
   const [server] = await startCluster(t, 1);
   const page = await openConsole(t, server, '#incidents');

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assertAccessible, duplicate, openConsole, press, shows } from './browser.js';
+import {
+  assertAccessible, duplicate, openConsole, press, pressAndAnswer, shows,
+} from './browser.js';
 import { eventually, startCluster } from './servers.js';
 
 /** @import {Page} from 'playwright-core' */
@@ -42,41 +44,6 @@ test('shows an edit in a second window through a watch', async (t) => {
   await press(page, 'Delete');
   await press(page, 'Delete key');
   await shows(second, '#no-value', 'This key does not exist.');
-});
-
-test('shows the history of a deleted key, and puts a value back safely', async (t) => {
-  const [server] = await startCluster(t, 1);
-  await server.put('a', 'host: one\nport: 1\n<b>end</b>');
-  await server.put('a', 'host: one\nport: 2\n<b>end</b>');
-  await server.request('DELETE', 'kv/a');
-  const page = await openConsole(t, server, '#keys?key=a');
-  await press(page, 'History');
-  await shows(page, '#history-versions', /4: deleted \(present\).*3: changed.*2: created/s);
-  assert(await page.isHidden('#history-restore'));
-  await page.selectOption('#history-versions', { index: 1 });
-  await shows(page, '#history-diff del', /^- port: 1\s*$/);
-  await shows(page, '#history-diff', /\+ port: 2\s+<b>end<\/b>/);
-  await assertAccessible(page);
-  await server.put('a', 'theirs');
-  await press(page, 'Put this value back');
-  await shows(page, '#history-problem', /changed meanwhile/);
-  assert.equal((await server.get('a'))?.value, 'theirs');
-  await page.selectOption('#history-versions', { index: 2 });
-  await press(page, 'Put this value back');
-  await shows(page, '#value', /port: 2/);
-});
-
-test('puts a value without a lease back without the present lease', async (t) => {
-  const [server] = await startCluster(t, 1);
-  await server.put('a', 'permanent');
-  await server.request('PUT', 'kv/a?ttl=10m', { expires: true });
-  const page = await openConsole(t, server, '#keys?key=a');
-  await press(page, 'History');
-  await shows(page, '#history-versions', /3: changed.*2: created/s);
-  await page.selectOption('#history-versions', { index: 1 });
-  await press(page, 'Put this value back');
-  await shows(page, '#value', 'permanent');
-  assert.equal((await server.get('a'))?.lease, 0);
 });
 
 test('loses neither a concurrent change nor the typed text in a conflict', async (t) => {
@@ -134,6 +101,7 @@ test('keeps every byte of odd keys and values, and shows markup as text', async 
     ['..', 'one\r\ntwo\r\n'],
     ['a/../ b+%41?&key=#\\\n', 'mixed\r\nends\n\r\\x41'],
     ['\ufeffé😀', '\ufeff\n\\x41 😀 '],
+    ['two marks', '\ufeff\ufeffa'],
     [allBytes, allBytes],
     [Buffer.alloc(4096, 255), ''],
     ['large', Buffer.alloc(2 ** 20 - 1, `${'word '.repeat(200)}\n`)],
@@ -173,10 +141,43 @@ test('never takes a lease from its key', async (t) => {
   await save(page);
   const item = await server.get('shared');
   assert.deepEqual([item?.value, item?.lease], ['new', id]);
+  const own = (await server.get('own'))?.lease;
   await select(page, 'own');
   await edit(page, 'new');
-  await press(page, 'Save');
-  await shows(page, '#editor-problem', /^Nothing was changed: .* own TTL/);
+  await save(page);
+  const edited = await server.get('own');
+  assert.deepEqual([edited?.value, edited?.lease], ['new', own]);
+  assert.deepEqual(JSON.parse(await server.request('GET', `lease/${own}`)).keys, ['own']);
+});
+
+test("goes from a new key's name to its value at Enter", async (t) => {
+  const [server] = await startCluster(t, 1);
+  const page = await openConsole(t, server, '#keys');
+  await press(page, 'New key');
+  await page.keyboard.type('a\nvalue');
+  await page.getByLabel('Escapes').press('Enter');
+  await page.keyboard.type('!');
+  await page.keyboard.press('Control+Enter');
+  await shows(page, '#value', 'value!');
+  assert.equal((await server.get('a'))?.version, 1);
+});
+
+test('keeps a byte-order mark and CRLF, and recognises JSON with them', async (t) => {
+  const [server] = await startCluster(t, 1);
+  await server.put('a', '\ufeff{"a":1}\r\n');
+  const page = await openConsole(t, server, '#keys?key=a');
+  await shows(page, '#value', '{\n  "a": 1\n}');
+  await shows(page, '#key-facts', /byte-order mark.*CRLF/);
+  await edit(page, '{"a":');
+  assert.match(await pressAndAnswer(page, 'Save', 'dismiss'), /yours is not/);
+  await page.fill('#editor-value', '{"a":2}');
+  await press(page, 'Format JSON');
+  await page.locator('#editor-value').press('Control+Home');
+  await page.keyboard.press('Enter');
+  await page.getByLabel('Escapes').check();
+  await page.getByLabel('Escapes').uncheck();
+  await save(page);
+  assert.equal((await server.get('a'))?.value, '\ufeff\r\n{\r\n  "a": 2\r\n}');
 });
 
 test('pages, selects and edits with the keyboard alone', async (t) => {

@@ -54,6 +54,62 @@ test("shows the locks of etcd's clients, whose leases have large ids", async (t)
   await shows(page, '#key-lease a', holder);
 });
 
+test('warns before it breaks a lock, and keeps the lock at an edit of its key', async (t) => {
+  const [server] = await startCluster(t, 1);
+  const { token, lease } = JSON.parse(await server.request('POST', 'lock/jobs/a?ttl=1h'));
+  const [key] = JSON.parse(await server.request('GET', `lease/${lease}`)).keys;
+  const page = await openConsole(t, server, '#leases');
+  await follow(page, String(token));
+  await press(page, 'Edit');
+  await page.fill('#editor-value', 'a note');
+  await press(page, 'Save');
+  await shows(page, '#value', 'a note');
+  await press(page, 'Delete');
+  await shows(page, '#deletion-warning', /lease 1 holds the lock "jobs\/a".* next client can get/);
+  await assertAccessible(page);
+  await page.keyboard.press('Enter');
+  await shows(page, '#deletion-title', '');
+  await assert.rejects(server.request('POST', 'lock/jobs/a?ttl=1h'), /held/);
+  await press(page, 'Delete');
+  await press(page, 'Break the lock');
+  await shows(page, '#no-value', 'This key does not exist.');
+  assert.equal(await server.get(key), undefined);
+});
+
+test('finds a lease by each form of its id', async (t) => {
+  const [server] = await startCluster(t, 1);
+  await server.grant('1h');
+  await server.request('POST', 'v3/lease/grant', { ID: String(0x694d7a1b2c3d4e5fn), TTL: 3600 });
+  const page = await openConsole(t, server, '#leases');
+  for (const [typed, etcdId] of [
+    ...['1', '0000000080000001', '80000001', '2147483649'].map((id) => [id, '80000001']),
+    ...['694d7a1b2c3d4e5f', String(0x694d7a1b2c3d4e5fn)].map((id) => [id, '694d7a1b2c3d4e5f']),
+  ]) {
+    await page.getByLabel('Id of a lease').fill(typed);
+    await press(page, 'Show');
+    await shows(page, '#lease-facts dd', RegExp(`\n1 h\n${etcdId}$`));
+    await follow(page, 'Close');
+    await shows(page, '#lease-title', '');
+  }
+});
+
+test('finds locks by the names that it shows, and by their keys', async (t) => {
+  const [server] = await startCluster(t, 1);
+  const names = Array.from({ length: 20 }, (_, number) => `jobs/${10 + number}`);
+  for (const name of [...names, 'other']) await server.request('POST', `lock/${name}?ttl=1h`);
+  const lease = await server.grant('1h');
+  await server.put(`jobs/etcd/${(2 ** 31 + lease).toString(16)}`, '', lease);
+  const page = await openConsole(t, server, '#leases');
+  for (const [typed, found] of [['other', 'other'], ['lock/jobs/11', 'jobs/11'],
+    ['jobs/', names.join('\n')]]) {
+    await page.fill('#locks-prefix', typed);
+    await press(page, 'Search');
+    await shows(page, '#lock-rows th', found);
+  }
+  await press(page, 'Next locks');
+  await shows(page, '#lock-rows th', 'jobs/etcd');
+});
+
 test('pages 100,000 leases and many locks, and asks only about those it shows', async (t) => {
   const [server] = await startCluster(t, 1);
   const lease = await server.grant('1h');

@@ -1,7 +1,7 @@
 // The player of a report, and the pages that `anchor-sim lessons` writes.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync, rmSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { assertAccessible, follow, press, shows } from './browser.js';
@@ -10,7 +10,7 @@ import { program, run, scratch } from './servers.js';
 
 /** @import {Page} from 'playwright-core' */
 
-const PHONE = { width: 390, height: 800 };
+const PHONE = { width: 390, height: 720 };
 const MARKUP = '<img/src=x>';
 const STORY = [
   `# An opening with ${MARKUP}.`,
@@ -118,6 +118,19 @@ test('the player plays at its speed, and shares its time with the diagram', asyn
   await shows(page, '#run-time', await page.locator('#time').innerText());
 });
 
+test('the player plays at Space after a click on a step', async (context) => {
+  const page = await openReport(context, STORY);
+  await press(page, 'Step forward');
+  await page.keyboard.press('Space');
+  await shows(page, '#play', 'Pause');
+  await press(page, 'Pause');
+  const paused = await placeOf(page);
+  await page.getByLabel('Step forward').press('Enter');
+  assert(await placeOf(page) > paused);
+  await page.locator('#play').press('Space');
+  await shows(page, '#play', 'Pause');
+});
+
 test('the player shortens idle time, and moves no message for reduced motion', async (context) => {
   const page = await openReport(context, ['elect n1', 'wait 60s']);
   await shows(page, '#played', /\/ 0:[012]\d$/);
@@ -157,9 +170,17 @@ test('the player keeps 1 to 16 servers apart and in view on a phone', async (con
   }
 });
 
+/** Checks that the narration and all logs are above the controls. @param {Page} page */
+async function assertLogsInView(page) {
+  const [narration, logs, controls] = await Promise.all(['#narration', '#logs', '#controls']
+    .map(async (selector) => (await page.locator(selector).boundingBox()) ?? assert.fail()));
+  assert(narration.y >= 0, `the narration begins at ${narration.y}`);
+  assert(logs.y + logs.height <= controls.y, `${logs.y + logs.height - controls.y} px are covered`);
+}
+
 test('each lesson plays to its end on a phone, and leads to the next', async (context) => {
   const folder = join(scratch, 'lessons');
-  await run(program('anchor-sim'), ['lessons', folder]);
+  await run(relative(scratch, program('anchor-sim')), ['lessons', 'lessons'], { cwd: scratch });
   const page = await openPage(context, join(folder, 'index.html'));
   await page.setViewportSize(PHONE);
   await assertFitsWindow(page);
@@ -170,7 +191,10 @@ test('each lesson plays to its end on a phone, and leads to the next', async (co
     await shows(page, 'h1', title);
     await shows(page, '#course span', `Lesson ${i + 1} of ${titles.length}`);
     await shows(page, '#played', /^0:00 \/ [0-2]:\d\d$/);
+    await press(page, 'Step forward');
+    await assertLogsInView(page);
     assert(new Set(await stepThrough(page, '#narration', '#part-on')).size > 3);
+    await assertLogsInView(page);
     await assertFitsWindow(page);
     const request = await page.locator('#exercise p').first().innerText();
     const [, line, file] = /^Change line (\d+) of (.*)$/.exec(request) ?? assert.fail(request);
@@ -178,6 +202,8 @@ test('each lesson plays to its end on a phone, and leads to the next', async (co
     await shows(page, '#exercise pre', new RegExp(` report .*${file}`));
     if (i + 1 < titles.length) await follow(page, `Next: ${titles[i + 1]}`);
   }
+  await run('sh', ['-c', await page.innerText('#exercise pre')], { cwd: '/' });
+  rmSync(join(folder, 'changed.html'));
   await assertAccessible(page);
   await page.locator('#onward').getByText('All lessons').click();
   await shows(page, '#lessons a', titles.join('\n'));

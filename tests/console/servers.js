@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -54,6 +55,10 @@ export class Server {
 
   kill() {
     return this.tell('kill', this.number);
+  }
+
+  async freeze() {
+    process.kill(Number(await this.tell('pid', this.number)), 'SIGSTOP');
   }
 
   /** Runs anchorctl and returns its output. @param {...string} args */
@@ -156,4 +161,34 @@ export async function startCluster(test, size) {
   test.after(close);
   await tell('up');
   return servers;
+}
+
+/**
+ * Forwards a free port to a server until the test ends, as a tunnel does.
+ * @param {import('node:test').TestContext} test @param {Server} server
+ */
+export async function openTunnel(test, server) {
+  /** @type {Set<import('node:net').Socket>} */
+  const sockets = new Set();
+  let target = server;
+  const listener = createServer((near) => {
+    const { hostname, port } = new URL(`http://${target.address}`);
+    const far = connect(Number(port), hostname);
+    for (const [one, other] of [[near, far], [far, near]]) {
+      sockets.add(one.on('error', () => other.destroy()));
+      one.pipe(other);
+    }
+  });
+  await once(listener.listen(0, '127.0.0.1'), 'listening');
+  /** Closes all connections, and forwards further ones to another server. @param {Server} next */
+  function leadTo(next) {
+    target = next;
+    for (const socket of sockets) socket.destroy();
+  }
+  test.after(() => {
+    listener.close();
+    leadTo(server);
+  });
+  const { port } = /** @type {import('node:net').AddressInfo} */ (listener.address());
+  return { address: `127.0.0.1:${port}`, leadTo };
 }
