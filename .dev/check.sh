@@ -41,6 +41,7 @@ define_regular_parts() {
   part etcd check_etcd '' "etcd's API with etcd's clients, compared with 3.4 and 3.5"
   part moving-data check_moving_data '' "the manual's ways to move data, with 100,000 keys"
   part proxies check_proxies '' 'nginx, HAProxy and Caddy, including their timeouts'
+  part traefik check_traefik '' 'Traefik follows the files of anchorctl mirror (T)'
   part 'manifests [PATTERN]' check_manifests '' \
     "the kustomize manifests: schemas, and pods' lives in namespaces (R)"
   part kubeadm check_kubeadm '' "anchor in etcd's place under kubeadm and kube-apiserver (N, K)"
@@ -97,6 +98,7 @@ What the parts need:
   N  root or a user namespace; chaos and incidents also /dev/net/tun
   K  Kubernetes' programs in KUBE_BIN, and for helm-chart the path HELM; or else micromamba
   S  the paths MINIO, MINIO_CLIENT, SEAWEEDFS and RCLONE; or else micromamba
+  T  the path TRAEFIK; or else micromamba
   C  a clone without changes
   B  build/release/ of this commit, which ./dev release builds
 END

@@ -12,7 +12,9 @@ readonly build_packages=(
   libzstd-dev "$llhttp_package" make ninja-build nlohmann-json3-dev patch pkg-config
   prometheus-cpp-dev protobuf-compiler zlib1g-dev
 )
-readonly test_packages=(fish golang-go iproute2 jq nftables openssl python3 tmux xz-utils zsh zstd)
+readonly test_packages=(
+  fish golang-go iproute2 jq nftables openssl python3 strace tmux xz-utils zsh zstd
+)
 readonly etcd_packages=(
   etcd-client etcd-server golang-etcd-server-dev golang-go jq python3-etcd3gw python3-oslotest
   python3-requests

@@ -51,6 +51,13 @@ check_proxies() {
   exec tests/proxies/run.sh build --long
 }
 
+check_traefik() {
+  find_conda_program TRAEFIK traefik traefik
+  install_missing python3
+  build release anchorctl launcher
+  exec tests/config/run.sh build real_traefik
+}
+
 readonly etcd_35=build/etcd-3.5/usr/bin
 
 fetch_etcd_35() {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <random>
+#include <utility>
 
 #include "cli/backup/catalog.h"
 #include "cli/process/pause.h"
@@ -92,14 +93,19 @@ Result<void> Claim::take(const ClaimObject& progress) {
   return write(progress, number, began);
 }
 
-bool Claim::is_due(const ClaimObject& progress, bool is_busy) const {
+bool Claim::is_due(const ClaimObject& progress, bool is_busy) {
+  const auto now = BootClock::now();
+  if (std::exchange(progress_ms_, progress.time_ms) != progress.time_ms) progress_since_ = now;
+  // If an idle cluster is lost, only a claim can tell a restore that no write has followed.
+  const bool has_stopped = progress.time_ms > written_.time_ms &&
+                           now - progress_since_ >= agent_.options.claim_lasts() / 2;
   // After an outage or a jump of the clock, the last claim may have a wrong time.
   const bool has_news =
       progress.last != written_.last || progress.snapshot != written_.snapshot ||
       progress.time_ms < written_.time_ms ||
       progress.time_ms > written_.time_ms + static_cast<std::uint64_t>(idle_period_ / 1ms);
-  const bool is_urgent = is_busy || has_news || has_failed_ || is_awaited_;
-  return BootClock::now() - attempted_ >= (is_urgent ? agent_.options.interval : idle_period_);
+  const bool is_urgent = is_busy || has_news || has_stopped || has_failed_ || is_awaited_;
+  return now - attempted_ >= (is_urgent ? agent_.options.interval : idle_period_);
 }
 
 Result<Claim::Renewal> Claim::renew(const ClaimObject& progress) {

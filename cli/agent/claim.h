@@ -35,7 +35,7 @@ class Claim {
 
   // --- While this agent works ---
   // Returns whether to call renew(). `is_busy`: something waits to be stored.
-  bool is_due(const ClaimObject& progress, bool is_busy) const;
+  bool is_due(const ClaimObject& progress, bool is_busy);
   enum class Renewal : std::uint8_t { kDone, kTakenOver, kVanished };
   // Writes the next claim, unless the newest one is not this agent's last.
   Result<Renewal> renew(const ClaimObject& progress);
@@ -68,6 +68,9 @@ class Claim {
   std::uint64_t attempted_number_ = 0;
   BootClock::time_point attempted_;
   bool has_failed_ = false;
+  // The time of the last progress that is_due() was given, and since when it has not changed.
+  std::uint64_t progress_ms_ = 0;
+  BootClock::time_point progress_since_;
   BootClock::time_point next_use_of_reserve_;
   std::deque<std::string> old_names_;
   std::atomic<bool> is_awaited_ = false;

@@ -1,6 +1,7 @@
 #include "cli/agent/endpoint_watch.h"
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -27,18 +28,24 @@ void EndpointWatch::watch(std::size_t number) {
   const GlobalOptions& options = agent_.context.options;
   const std::string& endpoint = options.endpoints[number];
   const Duration period = std::clamp<Duration>(agent_.options.interval / 2, 50ms, 1500ms);
-  Client client(
-      {.endpoints = {endpoint}, .security = options.security, .timeout = options.timeout});
+  const ClientOptions of_endpoint{
+      .endpoints = {endpoint}, .security = options.security, .timeout = options.timeout};
+  auto client = std::make_unique<Client>(of_endpoint);
   do {
     const std::uint64_t asked_ms = agent_.clock.now_ms();
-    const auto reply = client.send(log_request(0, stop_.get_token()));
+    auto reply = client->send(log_request(0, stop_.get_token()));
+    // A sighting is of any cluster: ClusterChoice decides which one is meant.
+    if (!reply && (reply.error().replaced || reply.error().met_other_cluster())) {
+      client = std::make_unique<Client>(of_endpoint);
+      reply = client->send(log_request(0, stop_.get_token()));
+    }
     const auto position = position_in(reply, asked_ms);
     {
       const std::lock_guard lock(mutex_);
       sightings_[number].answer = position;
     }
     if (position && position->cluster_id.value() == reported_)
-      report(client, endpoint, position->cluster_id);
+      report(*client, endpoint, position->cluster_id);
   } while (pause_for(period, stop_.get_token()));
 }
 

@@ -94,7 +94,7 @@ std::expected<Excerpt, Failure> LogFollower::ask(std::uint64_t from) {
   };
   if (std::vector<std::string> usable = agent_.endpoints.get(); usable != endpoints_) {
     endpoints_ = std::move(usable);
-    client_.emplace(options_for(endpoints_));
+    client_.emplace(options_for(endpoints_)).stay_with(cluster_id_);
   }
   const std::uint64_t asked_ms = agent_.clock.now_ms();
   const HttpRequestOut request = log_request(from);
@@ -102,7 +102,9 @@ std::expected<Excerpt, Failure> LogFollower::ask(std::uint64_t from) {
   // Each server cuts its log at another time.
   for (const std::string& endpoint : endpoints_) {
     if (!is_compacted(reply)) break;
-    if (auto other = Client(options_for({endpoint})).send(request)) reply = std::move(other);
+    Client client(options_for({endpoint}));
+    client.stay_with(cluster_id_);
+    if (auto other = client.send(request)) reply = std::move(other);
   }
   auto position = position_in(reply, asked_ms);
   if (!position) return std::unexpected(position.error());

@@ -125,9 +125,16 @@ class SnapshotKeeper {
     // Other threads use the real console.
     std::stringstream said;
     Console console{.in = said, .out = said, .error = said};
-    Client client(
-        {.endpoints = options.endpoints, .security = options.security, .timeout = options.timeout});
-    const auto saved = download_backup(sink, {options, console, client}, stop_);
+    // A timeout that suits the agent's polls must not keep large data from being saved.
+    Client client({.endpoints = options.endpoints,
+                   .security = options.security,
+                   .timeout = options.timeout,
+                   .stretches = true});
+    client.stay_with(work_.cluster_id);
+    // The object's name says how complete the snapshot is.
+    Allowance stale = Allowance::stale();
+    stale.is_given = true;
+    const auto saved = download_backup(sink, stale, {options, console, client}, stop_);
     if (!said.view().empty()) agent_.log.warn(std::string(trimmed(said.view())));
     auto snapshot = saved ? upload.finish() : failure(saved.error().cause);
     if (snapshot) work_.written.add(*snapshot, upload.stored_bytes());

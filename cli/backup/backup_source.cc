@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <functional>
 #include <ranges>
+#include <thread>
 #include <utility>
 
 #include "cli/backup/backup_timeline.h"
@@ -113,7 +114,8 @@ Result<Point> parse_point(std::string_view text) {
   return failure("expected a revision or a time: " + point.error().message);
 }
 
-Argument SourceFlags::declare(Arguments& arguments, const char* from_kind, const char* from_help) {
+Argument SourceFlags::declare_place(Arguments& arguments, const char* from_kind,
+                                    const char* from_help) {
   Argument from = arguments.text("--from", from_kind, from_help, url);
   arguments.texts("--key-file", "FILE", "the key of an encrypted backup; repeat it for each key",
                   key_files);
@@ -123,6 +125,13 @@ Argument SourceFlags::declare(Arguments& arguments, const char* from_kind, const
                   if (cluster_id) return {};
                   return failure("expected 16 hexadecimal digits, as 'backup list' shows them");
                 });
+  return from;
+}
+
+Argument SourceFlags::declare(Arguments& arguments, const char* from_kind, const char* from_help) {
+  Argument from = declare_place(arguments, from_kind, from_help);
+  stale.declare(arguments, "accept older data than asked for, or a time despite a wrong clock");
+  partial.declare(arguments, "accept a result that lacks parts");
   return from;
 }
 
@@ -149,8 +158,11 @@ std::string Age::text() const {
          (ahead_ms > kClockJumpMs ? "which is in the future" : monitor::span_of_time(age) + " ago");
 }
 
-std::expected<Source, Failure> Source::open(const SourceFlags& flags, const Context& context) {
+std::expected<Source, Failure> Source::open(const SourceFlags& flags, const Context& context,
+                                            const Point& wanted) {
   auto source = open_silently(flags, context);
+  if (source && wanted.time_ms && !flags.stale.is_given && source->await_agent(*wanted.time_ms))
+    source = open_silently(flags, context);
   if (!source) {
     if (source.error().code == ExitCode::kUnreachable) source.error().code = ExitCode::kLocalFile;
     return source;
@@ -164,6 +176,35 @@ std::expected<Source, Failure> Source::open(const SourceFlags& flags, const Cont
                context);
   }
   return source;
+}
+
+Duration Source::usual_lag() const {
+  const bool is_bucket = has_s3_scheme(archive_->store->location(""));
+  return std::chrono::milliseconds(kUsualLagMs) + (is_bucket ? kIdleLagInBucket : Duration());
+}
+
+// Only the next claim tells an idle cluster from one whose agent has died.
+bool Source::await_agent(std::uint64_t time_ms) const {
+  const Catalog& catalog = catalogs_.back();
+  const Age age = age_of(catalog);
+  if (!catalog.claim || age.complete_ms >= time_ms || age.age >= usual_lag() ||
+      time_ms > io::unix_now_ms() + kUsualLagMs) {
+    return false;
+  }
+  const GlobalOptions& options = context_->options;
+  Duration patience = usual_lag() - age.age;
+  if (!options.default_timeout) patience = std::min(patience, options.timeout);
+  const auto end = std::chrono::steady_clock::now() + patience;
+  print_note("waiting up to " + monitor::span_of_time(patience) + " for the agent to reach " +
+                 local_time_text(time_ms),
+             *context_);
+  for (Duration pause = 50ms; std::chrono::steady_clock::now() < end;
+       pause = std::min<Duration>(2 * pause, 1s)) {
+    std::this_thread::sleep_for(pause);
+    const auto claim = newest_claim(*archive_->store, catalog.cluster_id, catalog.claim->number);
+    if (claim && *claim && (*claim)->time_ms >= time_ms) return true;
+  }
+  return false;
 }
 
 Age Source::age_of(const Catalog& catalog) const {
@@ -201,7 +242,7 @@ std::expected<Source, Failure> Source::open_silently(const SourceFlags& flags,
   if (!archive) return std::unexpected(backup_failure(archive.error()));
   if (const auto warning = archive->store->warning(); !warning.empty())
     print_warning(warning, context);
-  Source source(context);
+  Source source(flags, context);
   source.archive_ = std::make_shared<const Archive>(*std::move(archive));
   auto catalogs = read_catalogs(*source.archive_->store);
   if (!catalogs && catalogs.error().kind == Error::Kind::kUnreachable)
@@ -293,64 +334,96 @@ std::expected<Replay, Failure> Source::begin(const Place& place, const Point& po
   }
 }
 
-void Source::warn_of_missing_data(const Place& place, const Point& point) const {
-  if (point.revision) return;
+std::string Source::lack_at(const Place& place, const Point& point) const {
+  const Catalog& catalog = *place.catalog;
   const Span& span = place.span;
-  const std::optional<ClaimObject>& claim = place.catalog->claim;
-  const bool had_more = span.end.revision < place.catalog->highest_revision() ||
-                        (claim && claim->last > span.last_index);
-  if (had_more ? point.time_ms.value_or(UINT64_MAX) > span.end.time_ms
-               : point.time_ms > span.end.time_ms + kUsualLagMs) {
-    print_warning("writes after " + local_time_text(span.end.time_ms) +
-                      " are not included, because the backup has a gap or its end there",
-                  *context_);
-    for (const std::string& missing : place.catalog->missing()) print_warning(missing, *context_);
+  if (point.revision || point.time_ms.value_or(UINT64_MAX) <= span.last_ms()) return {};
+  const std::string after = "after revision " + std::to_string(span.end.revision) +
+                            (span.end.time_ms > 0 ? ", " + local_time_text(span.end.time_ms) : "");
+  if (span.last_index <
+      std::max(catalog.last_known_index(), spans_.at(catalog.cluster_id).back().last_index)) {
+    const std::vector<std::string> missing = catalog.missing();
+    return "the backup has a gap, and lacks the writes " + after +
+           (missing.empty() ? "" : " (" + missing.back() + ")");
+  }
+  if (point.time_ms) {
+    return "the backup does not reach " + local_time_text(*point.time_ms) +
+           ": it lacks any writes " + after;
+  }
+  // While the agent works, the cluster is often a little ahead.
+  if (span.end.revision < catalog.highest_revision() && age_of(catalog).age > usual_lag()) {
+    return "the cluster had reached revision " + std::to_string(catalog.highest_revision()) +
+           ", but the backup may lack the writes " + after;
   }
   for (const Catalog& other : catalogs_) {
-    if (!other.snapshots.empty() || other.segments.empty()) continue;
-    print_warning("the backup of cluster " + hex16(other.cluster_id.value()) +
-                      " is not used, because it has no snapshot",
-                  *context_);
+    if (other.snapshots.empty() && !other.segments.empty() &&
+        other.segments.back().reached.time_ms > span.end.time_ms) {
+      return "the newer backup of cluster " + hex16(other.cluster_id.value()) +
+             " has no snapshot, so its writes cannot be read";
+    }
   }
+  return {};
 }
 
-void Source::warn_of_clock_once(const std::string& cause) const {
-  if (std::exchange(has_warned_of_clock_, true)) return;
-  print_warning(
-      cause + ", so the time may select the wrong revision; 'anchorctl history' finds one",
+std::expected<void, Failure> Source::accept_wrong_clock(const std::string& cause) const {
+  if (flags_.stale.is_given && std::exchange(has_warned_of_clock_, true)) return {};
+  return flags_.stale.accept(
+      {ExitCode::kFailed, cause + ", so the time may select the wrong revision",
+       "give a revision instead; 'anchorctl history' finds one"},
       *context_);
 }
 
-void Source::warn_of_clocks(const Point& point) const {
-  if (!point.time_ms) return;
-  for (const Catalog& catalog : catalogs_) {
-    if (const auto jump = Timeline(catalog).jump_affecting(*point.time_ms))
-      warn_of_clock_once(describe_jump(*jump));
-  }
-  // A stopped agent cannot be told from a clock that is ahead.
+std::expected<void, Failure> Source::check_clocks(const Catalog& catalog,
+                                                  const Point& point) const {
+  if (!point.time_ms) return {};
+  if (const auto jump = Timeline(catalog).jump_affecting(*point.time_ms))
+    return accept_wrong_clock(describe_jump(*jump));
+  if (!point.is_relative) return {};
   const Age age = age_of(catalogs_.back());
-  const bool is_bucket = has_s3_scheme(archive_->store->location(""));
-  const Duration usual_age =
-      std::chrono::milliseconds(kUsualLagMs) + (is_bucket ? kIdleLagInBucket : Duration());
-  if (point.is_relative && (age.ahead_ms > kClockJumpMs || age.age > usual_age)) {
-    print_warning("by this machine's clock, the time means " + local_time_text(*point.time_ms) +
-                      ", and the backup is " + age.text() +
-                      "; if the agent is up to date, one of the two clocks is wrong",
+  const std::string meaning = "by this machine's clock, the time means " +
+                              local_time_text(*point.time_ms) + ", and the backup is " + age.text();
+  if (age.ahead_ms > kClockJumpMs)
+    return accept_wrong_clock(meaning + "; one of the two clocks is wrong");
+  // A stopped agent is far more likely than a clock that is ahead.
+  if (age.age > usual_lag()) {
+    print_warning(meaning + "; if the agent is up to date, one of the two clocks is wrong",
                   *context_);
   }
+  return {};
 }
 
-void Source::warn_of_clocks(const Replay& replay) const {
-  const ClockSigns& signs = replay.clock_signs();
-  if (signs.setback) warn_of_clock_once(describe_jump(*signs.setback));
-  if (signs.differ_ms > kUsualLagMs) {
-    warn_of_clock_once("a leader's clock and the agent's differed by " +
-                       std::to_string(signs.differ_ms / 1000) + " s");
+std::expected<void, Failure> Source::check_point(const Place& place, const Point& point) const {
+  if (auto checked = check_clocks(*place.catalog, point); !checked) return checked;
+  const std::string lack = lack_at(place, point);
+  if (lack.empty()) return {};
+  return flags_.stale.accept({ExitCode::kFailed, lack, kListHint}, *context_);
+}
+
+std::expected<void, Failure> Source::check_replay(const Replay& replay, bool has_time) const {
+  if (replay.unknown_commands() > 0) {
+    auto accepted =
+        flags_.partial.accept({ExitCode::kFailed,
+                               "the result lacks " + grouped(replay.unknown_commands()) +
+                                   " of the log's commands, which this version cannot decode",
+                               "use a newer anchorctl"},
+                              *context_);
+    if (!accepted) return accepted;
   }
+  if (!has_time) return {};
+  const ClockSigns& signs = replay.clock_signs();
+  if (signs.setback) return accept_wrong_clock(describe_jump(*signs.setback));
+  if (signs.differ_ms <= kUsualLagMs) return {};
+  return accept_wrong_clock("a leader's clock and the agent's differed by " +
+                            std::to_string(signs.differ_ms / 1000) + " s");
+}
+
+std::expected<void, Failure> Source::accept_gap(const std::string& cause) const {
+  return flags_.partial.accept({ExitCode::kFailed, cause, kListHint}, *context_);
 }
 
 std::expected<Replay, Failure> Source::advance_within(Place place, const Point& point,
-                                                      std::optional<Replay> earlier) const {
+                                                      std::optional<Replay> earlier,
+                                                      bool may_end_early) const {
   while (true) {
     auto replay = earlier ? *std::exchange(earlier, std::nullopt) : begin(place, point);
     if (!replay) return replay;
@@ -369,39 +442,46 @@ std::expected<Replay, Failure> Source::advance_within(Place place, const Point& 
     std::erase_if(place.span.snapshots, [&](const SnapshotObject& snapshot) {
       return snapshot.index >= replay->origin().index;
     });
-    if (!replay->has_wrong_data() || place.span.snapshots.empty()) {
-      return std::unexpected(explained(advanced.error(), place,
-                                       "the log could be read up to " + describe_state(*replay) +
-                                           "; 'anchorctl backup verify' checks all objects"));
+    const Error& error = advanced.error();
+    if (replay->has_wrong_data() && !place.span.snapshots.empty()) {
+      print_warning(error.message + "; using an earlier snapshot", *context_);
+      continue;
     }
-    print_warning(advanced.error().message + "; using an earlier snapshot", *context_);
+    Failure failed = explained(error, place, "'anchorctl backup verify' checks all objects");
+    failed.cause += "; the log could be read up to " + describe_state(*replay);
+    const bool is_lost = error.is_damage() || error.kind == Error::Kind::kMissing;
+    if (!may_end_early || !is_lost || replay->has_wrong_data()) return std::unexpected(failed);
+    if (auto accepted = flags_.stale.accept(failed, *context_); !accepted)
+      return std::unexpected(accepted.error());
+    return replay;
   }
 }
 
 std::expected<Replay, Failure> Source::replay_to(const Point& point,
                                                  std::optional<Replay> earlier) const {
-  warn_of_clocks(point);
   const auto place = find(point);
   if (!place) return std::unexpected(place.error());
+  if (auto checked = check_point(*place, point); !checked) return std::unexpected(checked.error());
   if (earlier && !can_continue(*earlier, *place, point)) earlier.reset();
-  auto replay = advance_within(*place, point, std::move(earlier));
+  auto replay =
+      advance_within(*place, point, std::move(earlier), /*may_end_early=*/!point.revision);
   if (!replay) return replay;
   if (point.revision && replay->store().revision().value() != *point.revision) {
     return std::unexpected(Failure{ExitCode::kNotFound,
                                    "the backup has no revision " + std::to_string(*point.revision),
                                    kListHint});
   }
-  warn_of_missing_data(*place, point);
-  if (replay->unknown_commands() > 0) print_warning(kUnknownCommands, *context_);
-  if (point.time_ms) warn_of_clocks(*replay);
+  if (auto checked = check_replay(*replay, point.time_ms.has_value()); !checked)
+    return std::unexpected(checked.error());
   return replay;
 }
 
 std::expected<bool, Failure> Source::ends_with_access_control(raft::ClusterId cluster_id) const {
   const auto catalog = std::ranges::find(catalogs_, cluster_id, &Catalog::cluster_id);
-  const auto replay = advance_within({&*catalog, spans_.at(cluster_id).back()}, {}, std::nullopt);
+  const auto replay = advance_within({&*catalog, spans_.at(cluster_id).back()}, {}, std::nullopt,
+                                     /*may_end_early=*/false);
   if (!replay) return std::unexpected(replay.error());
-  return replay->had_access_control();
+  return replay->store().access().enabled();
 }
 
 std::string describe_state(const Replay& replay) {

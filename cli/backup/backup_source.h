@@ -6,9 +6,11 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "cli/backup/backup_replay.h"
+#include "cli/command/allowance.h"
 #include "cli/command/arguments.h"
 #include "cli/command/output.h"
 
@@ -24,8 +26,12 @@ struct SourceFlags {
   std::optional<std::string> url{};
   std::vector<std::string> key_files{};
   std::optional<raft::ClusterId> cluster_id{};
+  Allowance stale = Allowance::stale();
+  Allowance partial = Allowance::partial();
 
   // Declares --key-file and --cluster, and returns --from.
+  Argument declare_place(Arguments& arguments, const char* from_kind, const char* from_help);
+  // Also declares --allow-stale and --allow-partial, for a verb that reads the data.
   Argument declare(Arguments& arguments, const char* from_kind, const char* from_help);
   // Returns an error if a flag or one of the points needs a backup.
   Result<void> check_without_backup(const std::vector<Point>& points) const;
@@ -59,10 +65,12 @@ class Source {
   // A backup that has not grown for this long probably has no working agent.
   static constexpr Duration kOldAge = std::chrono::hours(2);
 
-  // Fails if there is none. Says how old the backup is. Requires: `flags.url` is set. `context`
-  // must outlive the source.
-  static std::expected<Source, Failure> open(const SourceFlags& flags, const Context& context);
-  // Does the same, but says nothing. If the store cannot be reached, the code is kUnreachable.
+  // Fails if there is none. Says how old the backup is. If `wanted` is a time that a working agent
+  // is about to reach, waits for that. Requires: `flags.url` is set. `context` must outlive the
+  // source.
+  static std::expected<Source, Failure> open(const SourceFlags& flags, const Context& context,
+                                             const Point& wanted = {});
+  // Neither waits nor says anything. If the store cannot be reached, the code is kUnreachable.
   static std::expected<Source, Failure> open_silently(const SourceFlags& flags,
                                                       const Context& context);
 
@@ -90,28 +98,43 @@ class Source {
   // Loads the span's last sound snapshot before the point.
   std::expected<Replay, Failure> begin(const Place& place, const Point& point) const;
   // Returns the state at the point; for a revision, that of its last moment. Continues `earlier` if
-  // that is possible.
+  // that is possible. Makes all checks below.
   std::expected<Replay, Failure> replay_to(const Point& point,
                                            std::optional<Replay> earlier = {}) const;
-  // Returns whether access control is on at the end of the cluster's backup, or was since its
-  // newest snapshot. Needs as much memory as a replay.
+  // Returns whether access control is on at the end of the cluster's backup. Needs as much memory
+  // as a replay.
   std::expected<bool, Failure> ends_with_access_control(raft::ClusterId cluster_id) const;
-  // Warns if the backup lacks writes before the point that the user may expect.
-  void warn_of_missing_data(const Place& place, const Point& point) const;
-  // Warns if a wrong clock may make the point's time select another revision than the user means.
-  // The first function judges by the objects' names, the second by the log that was replayed.
-  void warn_of_clocks(const Point& point) const;
-  void warn_of_clocks(const Replay& replay) const;
+
+  // These checks fail unless a flag accepts their finding, of which they then warn.
+  //
+  // Checks by the objects' names that the place has all writes before the point, and that no wrong
+  // clock makes a time select another revision than the user means.
+  std::expected<void, Failure> check_point(const Place& place, const Point& point) const;
+  // Checks that the replay has skipped no command and, if a time was given, the times in its log.
+  std::expected<void, Failure> check_replay(const Replay& replay, bool has_time) const;
+  // Takes a description of changes that the backup lacks.
+  std::expected<void, Failure> accept_gap(const std::string& cause) const;
 
  private:
-  explicit Source(const Context& context) : context_(&context) {}
-  // Begins again with an earlier snapshot if one turns out to have wrong data.
+  Source(SourceFlags flags, const Context& context)
+      : flags_(std::move(flags)), context_(&context) {}
+  // Returns the time by which a working agent keeps the backup behind the present.
+  Duration usual_lag() const;
+  // Returns whether a working agent has stored the writes before this time meanwhile.
+  bool await_agent(std::uint64_t time_ms) const;
+  // Begins again with an earlier snapshot if one turns out to have wrong data. With
+  // `may_end_early`, --allow-stale accepts the state before a damaged part of the log.
   std::expected<Replay, Failure> advance_within(Place place, const Point& point,
-                                                std::optional<Replay> earlier) const;
+                                                std::optional<Replay> earlier,
+                                                bool may_end_early) const;
   // Adds the cause if a missing object has expired since the source was opened.
   Failure explained(const Error& error, const Place& place, std::string hint = {}) const;
-  void warn_of_clock_once(const std::string& cause) const;
+  // Describes the writes before the point that the place lacks or may lack; empty if it has all.
+  std::string lack_at(const Place& place, const Point& point) const;
+  std::expected<void, Failure> check_clocks(const Catalog& catalog, const Point& point) const;
+  std::expected<void, Failure> accept_wrong_clock(const std::string& cause) const;
 
+  SourceFlags flags_;
   const Context* context_;
   mutable bool has_warned_of_clock_ = false;
   std::shared_ptr<const Archive> archive_;

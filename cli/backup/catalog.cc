@@ -194,6 +194,16 @@ std::vector<std::string> Catalog::missing() const {
   return found;
 }
 
+std::uint64_t Catalog::last_known_index() const {
+  std::uint64_t last = claim ? std::max(claim->last, claim->snapshot) : 0;
+  for (const SegmentObject& segment : segments) last = std::max(last, segment.last);
+  return last;
+}
+
+bool Catalog::has_base() const {
+  return !kept.empty() && std::ranges::count(snapshots, kept.back(), &SnapshotObject::name) > 0;
+}
+
 std::uint64_t Catalog::highest_revision() const {
   std::uint64_t highest = 0;
   for (const SnapshotObject& snapshot : snapshots) highest = std::max(highest, snapshot.revision);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -18,6 +19,10 @@ struct Span {
   Reached end{};
 
   std::uint64_t size_bytes() const;
+  // Returns the first whole second that selects this span.
+  std::uint64_t first_ms() const { return (snapshots.front().time_ms + 999) / 1000 * 1000; }
+  // Returns the last time that can be restored. For a snapshot without a log, that is its second.
+  std::uint64_t last_ms() const { return end.time_ms > 0 ? std::max(end.time_ms, first_ms()) : 0; }
 };
 
 // The objects of one cluster's backup. Those that have expired are set apart.
@@ -43,6 +48,10 @@ struct Catalog {
   std::vector<Span> spans() const;
   // Describes the objects that other objects prove to have existed, and that have not expired.
   std::vector<std::string> missing() const;
+  // Returns the last entry that any object has or names.
+  std::uint64_t last_known_index() const;
+  // Returns whether the snapshot that replaces the expired objects is there.
+  bool has_base() const;
   // Returns the highest revision that the cluster is known to have had.
   std::uint64_t highest_revision() const;
   // Returns an error if the archive's keys, or its lack of one, do not fit all objects.

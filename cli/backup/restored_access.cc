@@ -19,25 +19,35 @@ std::string contrast_of(const RestoredAccess& access, const Result<bool>& later)
 
 RestoredAccess access_of(const Replay& replay, const Catalog& catalog, const Point& point) {
   const std::vector<Span> spans = catalog.spans();
-  std::uint64_t last_index =
-      std::max(spans.back().last_index, catalog.claim.value_or(ClaimObject()).last);
-  for (const SegmentObject& segment : catalog.segments)
-    last_index = std::max(last_index, segment.last);
+  const std::uint64_t last_index = std::max(spans.back().last_index, catalog.last_known_index());
   const bool ends_span = std::ranges::count(spans, replay.index(), &Span::last_index) > 0;
   const kv::Access& access = replay.store().access();
   return {.has_users = !access.users().empty(),
           .is_on = access.enabled(),
           .was_on = replay.had_access_control(),
           .is_newest = replay.index() >= spans.back().last_index,
+          .lacks_end = spans.back().last_index < last_index,
           .may_lack_changes = point.revision && ends_span && replay.index() < last_index};
 }
 
 Result<bool> drops_access_control(const RestoredAccess& access, const Source& source,
                                   raft::ClusterId cluster_id) {
-  if (access.is_on || access.is_newest) return false;
+  if (access.is_on) return false;
+  if (access.lacks_end)
+    return failure("the end of the backup's log is missing, or an agent is still storing it");
+  if (access.is_newest) return false;
   const auto later = source.ends_with_access_control(cluster_id);
   if (!later) return failure(later.error().cause);
   return *later;
+}
+
+Failure open_cluster_refusal(std::uint64_t revision, const Result<bool>& drops) {
+  return {ExitCode::kFailed,
+          "access control is off at revision " + std::to_string(revision) + ", " +
+              contrast_of({}, drops) +
+              ". Anyone could read and change the restored keys, so nothing was restored",
+          "add --without-access-control; if the cluster needs access control, switch it on before "
+          "clients can reach the server"};
 }
 
 void warn_of_access(const RestoredAccess& access, const Result<bool>& drops,

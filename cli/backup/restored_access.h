@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+
 #include "cli/backup/backup_source.h"
 
 // A restore also takes users and rights back in time, which the operator may not expect.
@@ -10,6 +12,7 @@ struct RestoredAccess {
   bool is_on = false;
   bool was_on = false;
   bool is_newest = false;
+  bool lacks_end = false;  // the backup has lost its last entries
   // The log breaks off before the next revision, although the cluster has gone on.
   bool may_lack_changes = false;
 };
@@ -20,7 +23,8 @@ RestoredAccess access_of(const Replay& replay, const Catalog& catalog, const Poi
 // the end of the backup, so call it when the restored state has been freed.
 Result<bool> drops_access_control(const RestoredAccess& access, const Source& source,
                                   raft::ClusterId cluster_id);
-// `drops` is the result of that function.
+// For both, `drops` is the result of that function.
+Failure open_cluster_refusal(std::uint64_t revision, const Result<bool>& drops);
 void warn_of_access(const RestoredAccess& access, const Result<bool>& drops,
                     const Context& context);
 

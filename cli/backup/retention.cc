@@ -201,10 +201,7 @@ std::pair<std::string, std::string> declaration_of(const Catalog& catalog,
 Result<void> remove_expired(ObjectStore& store, const Catalog& catalog,
                             const std::function<bool()>& may_remove) {
   // Without the snapshot that replaces them, the expired objects may be all that is left.
-  const auto is_base = [&](const SnapshotObject& snapshot) {
-    return !catalog.kept.empty() && snapshot.name() == catalog.kept.back();
-  };
-  if (std::ranges::none_of(catalog.snapshots, is_base)) return {};
+  if (!catalog.has_base()) return {};
   if (auto removed = remove_expired_log(store, catalog, may_remove); !removed) return removed;
   for (const std::string& path : catalog.expired) {
     if (!may_remove()) return {};

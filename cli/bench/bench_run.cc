@@ -14,6 +14,7 @@
 #include "cli/bench/bench_connection.h"
 #include "cli/bench/bench_workload.h"
 #include "cli/command/connection_options.h"
+#include "cli/http/cluster_probe.h"
 #include "cli/http/host_names.h"
 #include "cli/http/verdict.h"
 #include "core/base/assert.h"
@@ -79,19 +80,40 @@ std::optional<Failure> lasting_refusal(const std::string& endpoint, const io::Ht
   if (const auto problem = tls_required(reply.status, reply.body.text())) {
     return unreachable(endpoint + ": " + problem->cause, problem->tls_hint);
   }
+  if (reply.status == 421) {
+    return Failure{ExitCode::kUnreachable,
+                   endpoint + " belongs to another cluster than the first endpoint that answered",
+                   "name only servers of one cluster with --endpoints"};
+  }
   return denial_in(endpoint, {.status = reply.status, .body = std::string(reply.body.text())});
+}
+
+// Returns the cluster of the first endpoint that shows one; zero if none does.
+raft::ClusterId first_cluster(const GlobalOptions& options) {
+  HttpSender sender(options.security);
+  for (const std::string& endpoint : options.endpoints) {
+    const auto shown = probe_cluster(sender, endpoint, {options.timeout, options.timeout}, {});
+    if (shown && *shown != raft::ClusterId()) return *shown;
+  }
+  return {};
+}
+
+std::string common_headers(const Security& security, raft::ClusterId cluster) {
+  std::string lines = security.authorization_header();
+  if (!lines.empty()) lines += "\r\n";
+  return cluster == raft::ClusterId() ? lines : lines + cluster_header(cluster) + "\r\n";
 }
 
 class BenchRun final : public BenchConnection::Observer {
  public:
-  BenchRun(uv_loop_t* loop, const GlobalOptions& options, const BenchPlan& plan,
-           const BenchReports& reports)
+  BenchRun(uv_loop_t* loop, const GlobalOptions& options, raft::ClusterId cluster,
+           const BenchPlan& plan, const BenchReports& reports)
       : loop_(loop),
         timeout_(options.timeout),
         security_(options.security),
         plan_(plan),
         reports_(reports),
-        workload_(plan, security_.authorization_header()),
+        workload_(plan, common_headers(security_, cluster)),
         fill_(workload_.needs_filling() ? plan.keys : 0) {
     if (plan.rate) schedule_.emplace(*plan.rate);
   }
@@ -455,7 +477,8 @@ std::expected<BenchResult, Failure> run_bench_load(const GlobalOptions& options,
       if (!tls) return std::unexpected(Failure{ExitCode::kLocalFile, tls.error().message});
       for (BenchEndpoint& endpoint : endpoints) endpoint.tls = *tls;
     }
-    return BenchRun(&loop, options, plan, reports).run(std::move(endpoints));
+    return BenchRun(&loop, options, first_cluster(options), plan, reports)
+        .run(std::move(endpoints));
   };
   auto result = run();
   const int closed = uv_loop_close(&loop);

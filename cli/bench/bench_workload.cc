@@ -29,10 +29,10 @@ void write_key(std::uint64_t key, std::string& text) {
 
 }  // namespace
 
-BenchWorkload::BenchWorkload(const BenchPlan& plan, const std::string& authorization)
+BenchWorkload::BenchWorkload(const BenchPlan& plan, std::string headers)
     : plan_(plan),
       random_(kSeed),
-      headers_(authorization.empty() ? "" : authorization + "\r\n"),
+      headers_(std::move(headers)),
       json_headers_(headers_ + std::string(kJson)) {
   if (plan.mode == BenchPlan::Mode::kKeepAlive) leases_.resize(plan.keys);
   const std::string key = "bench-" + std::string(kKeyDigits, '0');

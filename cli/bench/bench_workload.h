@@ -86,8 +86,8 @@ struct BenchRequest {
 // Generates random requests and serializes them without an allocation for each.
 class BenchWorkload {
  public:
-  // `authorization` is a header line for all requests, or empty.
-  BenchWorkload(const BenchPlan& plan, const std::string& authorization);
+  // `headers` has the lines for all requests, each with its end.
+  BenchWorkload(const BenchPlan& plan, std::string headers);
 
   // Returns whether keys or leases must be created before the measurement. If so, fill() returns
   // the request that creates one, and filled() must be called with each successful reply.

@@ -124,15 +124,18 @@ OptionValue first_value(std::span<const OptionSource> sources, std::string_view 
   return {};
 }
 
+std::string absolute_path(const OptionValue& value, const Environment& environment) {
+  const std::string home = variable_in(environment, "HOME");
+  const std::string path(unquoted(value.text));
+  if (path.starts_with("~/") && !home.empty()) return home + path.substr(1);
+  std::error_code error;
+  const auto absolute = std::filesystem::absolute(value.directory / path, error);
+  return path.empty() || error ? path : absolute.string();
+}
+
 Result<void> resolve_files(const OptionSources& sources, GlobalOptions& options) {
-  const std::string home = variable_in(options.environment, "HOME");
   const auto path_of = [&](std::string_view flag) {
-    const OptionValue value = first_value(sources, flag);
-    const std::string path(unquoted(value.text));
-    if (path.starts_with("~/") && !home.empty()) return home + path.substr(1);
-    std::error_code error;
-    const auto absolute = std::filesystem::absolute(value.directory / path, error);
-    return path.empty() || error ? path : absolute.string();
+    return absolute_path(first_value(sources, flag), options.environment);
   };
   Security& security = options.security;
   security.ca_file = path_of("--tls-ca");
@@ -150,10 +153,16 @@ Result<void> resolve_credentials(const OptionSources& sources, GlobalOptions& op
   Security& security = options.security;
   for (const OptionSource& source : sources) {
     const OptionValue token = first_value({&source, 1}, "--token");
+    const OptionValue file = first_value({&source, 1}, "--token-file");
     const OptionValue user = first_value({&source, 1}, "--user");
-    if (token.origin.empty() && user.origin.empty()) continue;
+    if (token.origin.empty() && file.origin.empty() && user.origin.empty()) continue;
     security.token = unquoted(token.text);
+    security.token_file = absolute_path(file, options.environment);
     security.user = unquoted(user.text);
+    if (!security.token_file.empty() && !(security.token.empty() && security.user.empty())) {
+      return failure(file.origin + " and " + (security.token.empty() ? user : token).origin +
+                     ": set only one of them");
+    }
     if (!security.token_is_well_formed()) {
       return failure(token.origin + ": the token contains a space or another invalid character");
     }
@@ -217,9 +226,7 @@ bool is_another_program(const std::string& endpoint, const Security& security) {
          !reply->body.contains("\"unauthenticated\"");
 }
 
-}  // namespace
-
-std::expected<void, Failure> resolve_connection(GlobalOptions& options, bool needs_credentials) {
+std::expected<void, Failure> read_connection(GlobalOptions& options, bool needs_credentials) {
   OptionSources sources;
   auto& [flags, variables, file] = sources;
   for (const auto& [flag, text] : options.connection_flags) flags[flag] = {text, flag};
@@ -241,7 +248,35 @@ std::expected<void, Failure> resolve_connection(GlobalOptions& options, bool nee
   if (resolved) resolved = resolve_credentials(sources, options);
   if (resolved || !needs_credentials) resolved = resolve_endpoints(sources, options);
   if (!resolved) return std::unexpected(Failure{ExitCode::kUsage, resolved.error().message});
+  if (options.security.token_file.empty() || !needs_credentials) return {};
+  const auto token = read_token_file(options.security.token_file);
+  if (!token) return std::unexpected(Failure{ExitCode::kLocalFile, token.error().message});
+  options.security.token = *token;
   return {};
+}
+
+// Returns the token that the sources of these options have now.
+Result<std::string> present_token(const GlobalOptions& before) {
+  GlobalOptions now = before;
+  if (const auto read = read_connection(now, /*needs_credentials=*/true); !read)
+    return failure(read.error().cause);
+  if (std::ranges::find_first_of(now.endpoints, before.endpoints) != now.endpoints.end())
+    return now.security.token;
+  return failure("the configuration file is now that of other servers");
+}
+
+}  // namespace
+
+std::expected<void, Failure> resolve_connection(GlobalOptions& options, bool needs_credentials) {
+  auto read = read_connection(options, needs_credentials);
+  Security& security = options.security;
+  const bool is_fixed = options.connection_flags.contains("--token") ||
+                        !variable_in(options.environment, "ANCHOR_TOKEN").empty();
+  if (read && !security.token.empty() && (!is_fixed || !security.token_file.empty())) {
+    security.token_source =
+        std::make_shared<TokenSource>(security.token, std::bind_front(present_token, options));
+  }
+  return read;
 }
 
 std::expected<void, Failure> prepare_security(Security& security, const Console& console) {
@@ -256,37 +291,6 @@ std::expected<void, Failure> prepare_security(Security& security, const Console&
   if (!password) return std::unexpected(password.error());
   security.password = *std::move(password);
   return {};
-}
-
-// The child inherits the environment and reads the same file, so only the rest is added.
-Variables child_variables(const GlobalOptions& options, Variables others) {
-  const Security& security = options.security;
-  const auto& flags = options.connection_flags;
-  others.emplace_back("ANCHOR_ENDPOINTS", joined(options.endpoints, security.explicit_scheme()));
-  const auto add_file = [&](const char* flag, const char* variable, const std::string& path) {
-    // An inherited path may be relative, and the child may change its directory.
-    if (flags.contains(flag) || options.environment.contains(variable)) {
-      others.emplace_back(variable, path);
-    }
-  };
-  add_file("--tls-ca", "ANCHOR_TLS_CA", security.ca_file);
-  add_file("--tls-cert", "ANCHOR_TLS_CERT", security.certificate_file);
-  add_file("--tls-key", "ANCHOR_TLS_KEY", security.key_file);
-  if (flags.contains("--token") || flags.contains("--user")) {
-    others.emplace_back("ANCHOR_TOKEN", security.token);
-    others.emplace_back("ANCHOR_USER", security.user);
-  }
-  if (!security.password.empty()) others.emplace_back("ANCHOR_PASSWORD", security.password);
-  return others;
-}
-
-ChildOptions child_options(std::vector<std::string> command, Variables variables,
-                           bool passes_credentials, const GlobalOptions& options) {
-  if (passes_credentials)
-    return {std::move(command), child_variables(options, std::move(variables))};
-  return {std::move(command),
-          std::move(variables),
-          {"ANCHOR_TOKEN", "ANCHOR_USER", "ANCHOR_PASSWORD", "ANCHOR_TLS_CERT", "ANCHOR_TLS_KEY"}};
 }
 
 std::string own_command(const GlobalOptions& options) {
@@ -314,7 +318,8 @@ ClientOptions client_options(const GlobalOptions& options, Console& console) {
                        .security = options.security,
                        .timeout = options.timeout,
                        .stretches = options.default_timeout,
-                       .session_scope = std::bind_front(session_scope, options.security)};
+                       .session_scope = std::bind_front(session_scope, options.security),
+                       .cluster = options.cluster};
   if (!options.quiet) {
     client.note = [&console](const std::string& text) {
       console.error << "note: " << printable(text) << "\n";

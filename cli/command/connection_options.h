@@ -7,11 +7,11 @@
 #include <utility>
 #include <vector>
 
+#include "cli/command/child_environment.h"
 #include "cli/command/context.h"
 #include "cli/command/output.h"
 #include "cli/http/client.h"
 #include "cli/http/security.h"
-#include "cli/process/child_process.h"
 #include "io/tls/tls_engine.h"
 
 namespace anchor::cli {
@@ -36,6 +36,9 @@ inline constexpr auto kConnectionOptions = std::to_array<ConnectionOption>({
     {"--tls-key", "ANCHOR_TLS_KEY", "FILE", "the key of --tls-cert (default: ANCHOR_TLS_KEY)"},
     {"--token", "ANCHOR_TOKEN", "TOKEN",
      "authenticate with this token (default: ANCHOR_TOKEN, which is safer)"},
+    {"--token-file", "ANCHOR_TOKEN_FILE", "FILE",
+     "authenticate with the token in this file, and read it again if it is refused (default: "
+     "ANCHOR_TOKEN_FILE)"},
     {"--user", "ANCHOR_USER", "NAME",
      "authenticate as this user (default: ANCHOR_USER); asks for the password unless "
      "ANCHOR_PASSWORD is set"},
@@ -47,18 +50,6 @@ std::expected<void, Failure> resolve_connection(GlobalOptions& options, bool nee
 
 // Checks the certificate files, and asks for a missing password. Call before the first request.
 std::expected<void, Failure> prepare_security(Security& security, const Console& console);
-
-// Returns `others`, and the variables with which anchorctl in a child process asks the same servers
-// as the same user.
-using Variables = std::vector<std::pair<std::string, std::string>>;
-Variables child_variables(const GlobalOptions& options, Variables others = {});
-
-// Returns the options for a command that gets `variables`. With `passes_credentials` it also gets
-// child_variables(); otherwise it does not even inherit credentials.
-ChildOptions child_options(std::vector<std::string> command, Variables variables,
-                           bool passes_credentials, const GlobalOptions& options);
-inline constexpr const char* kPassCredentialsHelp =
-    "give the command the endpoints and credentials of anchorctl, in ANCHOR_TOKEN and others";
 
 // Returns "anchorctl" with the connection flags of this command line, for a command that the user
 // may copy. It leaves out a token.

@@ -5,6 +5,7 @@
 #include <functional>
 #include <istream>
 #include <map>
+#include <memory>
 #include <optional>
 #include <ostream>
 #include <string>
@@ -19,11 +20,14 @@ enum class OutputFormat : std::uint8_t { kTable, kJson, kRaw };
 
 using Environment = std::map<std::string, std::string, std::less<>>;
 
+class OwnCluster;
+
 // The options that all verbs share.
 struct GlobalOptions {
   std::vector<std::string> endpoints{};  // host:port, at least one
   bool default_endpoints = false;        // no flag, variable or file names endpoints
   Security security{};
+  std::shared_ptr<OwnCluster> cluster{};  // for all clients of the command
   OutputFormat format = OutputFormat::kTable;
   Duration timeout = 5s;
   bool default_timeout = false;  // --timeout was not given

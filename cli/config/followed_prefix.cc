@@ -33,6 +33,15 @@ void declare_settle_time(Arguments& arguments, Duration& time) {
                      {.most = std::chrono::hours(1)}, time);
 }
 
+std::string describe(const std::vector<UnusedKey>& keys) {
+  constexpr std::size_t kNamedMost = 20;
+  std::string text;
+  for (std::size_t i = 0; i < std::min(keys.size(), kNamedMost); ++i)
+    text += (i == 0 ? "" : "; ") + in_quotes(keys[i].key) + " " + keys[i].reason;
+  if (keys.size() > kNamedMost) text += "; and " + grouped(keys.size() - kNamedMost) + " more";
+  return text;
+}
+
 FollowedPrefix::FollowedPrefix(const std::string& prefix, Duration settle_time,
                                const Context& context)
     : settle_time_(settle_time),
@@ -41,8 +50,9 @@ FollowedPrefix::FollowedPrefix(const std::string& prefix, Duration settle_time,
             {.prefix = prefix, .learns_endpoints = true, .changed = [this] { mailbox_.wake(); }}) {}
 
 std::expected<SharedViewState, Failure> FollowedPrefix::load() {
-  if (const auto loaded = view_.load(); !loaded) return std::unexpected(loaded.error());
+  if (const auto loaded = view_.reload(); !loaded) return std::unexpected(loaded.error());
   generation_ = view_.generation();
+  if (cluster_ == raft::ClusterId()) cluster_ = view_.cluster();
   return view_.state();
 }
 
@@ -55,11 +65,16 @@ int FollowedPrefix::timeout_ms() const {
 std::expected<SharedViewState, Failure> FollowedPrefix::take() {
   mailbox_.take();
   const std::optional<Failure> problem = view_.problem();
-  if (problem && problem->denied_permanently()) return std::unexpected(*problem);
-  const bool was_away = std::exchange(is_away_, problem.has_value());
-  if (problem && !was_away)
-    print_warning("cannot read the keys, and will keep trying: " + problem->cause, context_);
-  if (!problem && was_away) print_note("connected again", context_);
+  if (problem && problem->denied_finally()) return std::unexpected(*problem);
+  if (const auto trouble = problem ? outage_.failed(*problem) : std::nullopt)
+    print_warning("cannot read the keys, and will keep trying: " + *trouble, context_);
+  if (!problem && outage_.ended()) print_note("connected again", context_);
+  const raft::ClusterId before = problem ? cluster_ : std::exchange(cluster_, view_.cluster());
+  if (before != cluster_ && before != raft::ClusterId()) {
+    print_warning("the keys now come from cluster " + hex16(cluster_.value()) +
+                      ", which has taken the place of cluster " + hex16(before.value()),
+                  context_);
+  }
 
   const Clock::time_point now = Clock::now();
   const std::uint64_t known = std::exchange(generation_, view_.generation());

@@ -10,6 +10,7 @@
 
 #include "cli/command/arguments.h"
 #include "cli/command/context.h"
+#include "cli/config/outage.h"
 #include "cli/http/prefix_view.h"
 #include "cli/process/mailbox.h"
 
@@ -28,6 +29,9 @@ struct UnusedKey {
   std::string reason;  // the rest of a sentence whose subject is the key
 };
 
+// Returns the first keys with their reasons, and the number of the others.
+std::string describe(const std::vector<UnusedKey>& keys);
+
 // The view of a prefix, for a command that acts once on each burst of changes. A burst ends after
 // the settle time without a change, and at the latest after ten times that time.
 class FollowedPrefix {
@@ -35,7 +39,7 @@ class FollowedPrefix {
   // The context must outlive this object.
   FollowedPrefix(const std::string& prefix, Duration settle_time, const Context& context);
 
-  // Returns the present state. Requires: start() was not called yet.
+  // Reads the present state from the cluster, also after start().
   std::expected<SharedViewState, Failure> load();
   std::expected<void, Failure> start() { return view_.start(); }
 
@@ -59,7 +63,8 @@ class FollowedPrefix {
   std::uint64_t generation_ = 0;  // the last one that take() has seen
   std::optional<Clock::time_point> burst_ends_;
   Clock::time_point latest_end_;  // of that burst
-  bool is_away_ = false;
+  Outage outage_;
+  raft::ClusterId cluster_;  // that take() has seen last
   std::set<std::string> named_;
 };
 

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <climits>
 #include <ranges>
-#include <set>
 
 #include "cli/formats/key_files.h"
 #include "core/base/text.h"
@@ -30,6 +29,11 @@ std::vector<std::string_view> folders_above(std::string_view path) {
   for (std::size_t at = path.find('/'); at != std::string_view::npos; at = path.find('/', at + 1))
     folders.push_back(path.substr(0, at));
   return folders;
+}
+
+// Returns whether MirrorFolder uses the name in its folder `live`.
+bool is_reserved(std::string_view name) {
+  return name == "..data" || (name.starts_with("..") && parse_number(name.substr(2)));
 }
 
 bool is_name_character(char c) {
@@ -102,20 +106,25 @@ std::string_view path_problem(std::string_view path) {
 
 Files files_of(const ViewState& state, std::string_view prefix, std::vector<UnusedKey>& unused) {
   Files files;
-  std::set<std::string_view> folders;
+  std::map<std::string_view, std::string_view> folders;  // with the path of a file in each
+  const auto older_key = [&](std::string_view path) {
+    return "the older key " + in_quotes(std::string(prefix).append(path));
+  };
   for (const KeyValue* item : oldest_first(state)) {
     const std::string_view path = std::string_view(item->key).substr(prefix.size());
     const std::vector<std::string_view> above = folders_above(path);
-    std::string_view problem = path_problem(path);
-    if (folders.contains(path)) problem = "is the folder of an older key";
-    if (std::ranges::any_of(above, [&](std::string_view each) { return files.contains(each); }))
-      problem = "needs a folder where an older key is a file";
+    std::string problem(path_problem(path));
+    if (is_reserved(path.substr(0, path.find('/')))) problem = "has a name that the mirror needs";
+    if (folders.contains(path)) problem = "is the folder of " + older_key(folders.at(path));
+    for (const std::string_view folder : above) {
+      if (files.contains(folder)) problem = "needs a folder in place of " + older_key(folder);
+    }
     if (!problem.empty()) {
-      unused.push_back({item->key, std::string(problem)});
+      unused.push_back({item->key, std::move(problem)});
       continue;
     }
     files.emplace(path, item->value);
-    folders.insert(above.begin(), above.end());
+    for (const std::string_view folder : above) folders.emplace(folder, path);
   }
   return files;
 }

@@ -153,24 +153,27 @@ Result<void> AtomicFile::copy_into_place() {
   const auto old_size = file->size_bytes();
   if (!old_size) return std::unexpected(old_size.error());
   // If there is not enough space for the new content, the old content is kept.
-  // Some network file systems cannot reserve space, which is not an error.
-  const bool reserved =
-      size_bytes_ == 0 ||
-      ::fallocate(file->descriptor(), 0, 0, static_cast<off_t>(size_bytes_)) == 0 ||
-      errno == EOPNOTSUPP;
-  if (!reserved) {
-    const int error = errno;
-    static_cast<void>(!::ftruncate(file->descriptor(), static_cast<off_t>(*old_size)));
+  const int descriptor = file->descriptor();
+  const auto size = static_cast<off_t>(size_bytes_);
+  const auto kept = static_cast<off_t>(*old_size);
+  int error = size == 0 || ::fallocate(descriptor, 0, 0, size) == 0 ? 0 : errno;
+  // Some network file systems cannot reserve space. The C library then writes to each new block.
+  if (error == EOPNOTSUPP) {
+    error = size > kept ? ::posix_fallocate(descriptor, kept, size - kept) : 0;
+    if (error == 0 && ::fdatasync(descriptor) != 0) error = errno;
+  }
+  if (error != 0 && error != EOPNOTSUPP) {
+    static_cast<void>(!::ftruncate(descriptor, kept));
     return std::unexpected(io::system_error("cannot write " + path_, error));
   }
   std::vector<std::byte> piece(1 << 20);
   Result<void> written;
   for (std::uint64_t at = 0; written && at < size_bytes_; at += piece.size()) {
-    const auto size = part_.read_at(at, piece);
-    written = size ? file->write_at(at, ByteView(piece).first(*size))
-                   : Result<void>(std::unexpected(size.error()));
+    const auto read = part_.read_at(at, piece);
+    written = read ? file->write_at(at, ByteView(piece).first(*read))
+                   : Result<void>(std::unexpected(read.error()));
   }
-  if (written && ::ftruncate(file->descriptor(), static_cast<off_t>(size_bytes_)) != 0) {
+  if (written && ::ftruncate(descriptor, size) != 0) {
     written = std::unexpected(io::system_error("cannot write " + path_, errno));
   }
   if (written) written = file->sync();

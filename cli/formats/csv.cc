@@ -123,12 +123,14 @@ class CsvKeys {
       begun_ = true;
       columns_ = header_columns(row).value_or(CsvColumns());
       if (columns_.named) return check_header(row);
-      keys_.note("there is no header line 'key,value', so " + in_quotes(row[0]) +
-                 " is the first key, with the value " + in_quotes(row.size() > 1 ? row[1] : ""));
+      // A single cell may be a line such as PASSWORD=secret.
+      if (row.size() > 1)
+        keys_.note("there is no header line 'key,value', so " + in_quotes(row[0]) +
+                   " is the first key");
     }
     if (row.size() <= std::max(columns_.key, columns_.value) || used_width(row) > columns_.count) {
-      return failure("expected " + std::to_string(columns_.count) + " CSV columns, but the row " +
-                     in_quotes(row[0]) + " has " + std::to_string(row.size()) +
+      return failure("expected " + std::to_string(columns_.count) +
+                     " CSV columns, but the row has " + std::to_string(row.size()) +
                      "; remove titles and comments, and put quotes around a field that contains "
                      "the separator");
     }

@@ -186,8 +186,8 @@ Result<std::uint64_t> last_kept_entry(const std::vector<GoLog>& logs, const GoLo
                      : "a guess, since no configuration is stored; set it with --voters";
   keys.note("number of voters: " + std::to_string(voters()) + " (" + source + ")");
   if (voters() > logs.size()) {
-    keys.note("missing directories: " + std::to_string(voters() - logs.size()) +
-              "; assumed that they held every entry. Writes that only they held are lost");
+    keys.note_gap("missing directories: " + std::to_string(voters() - logs.size()) +
+                  "; assumed that they held every entry. Writes that only they held are lost");
   }
   return kept;
 }

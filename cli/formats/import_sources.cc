@@ -136,17 +136,21 @@ class SourceReader {
   }
 
   Result<void> read_files(const std::string& directory) {
-    bool has_git = false;
+    const auto scan =
+        scan_folder(directory, {.all_files = sources_.all_files, .may_be_export = true});
+    if (!scan) return std::unexpected(scan.error());
+    for (const auto& [path, gap] : scan->gaps) keys_.note_gap(describe_gap(path, gap));
+    if (sources_.scanned) sources_.scanned(directory, *scan);
     return read_key_files(
-        directory, [&](std::string_view key, std::string_view value) -> Result<void> {
-          if (sources_.found_git && has_git_part(key) && !std::exchange(has_git, true))
-            sources_.found_git(directory);
+        directory,
+        [&](std::string_view key, std::string_view value) -> Result<void> {
           const bool database = key.ends_with("/raft.db") || io::Bolt::recognises(value);
           if (format_ == "dir" || !database) return keys_.add(key, value);
           return failure(in_quotes(key) +
                          " is a database. Name each server's own directory or file; or use "
                          "--format dir to import files as keys");
-        });
+        },
+        {.skips = [&](const std::string& path) { return scan->skips(path); }});
   }
 
   Result<void> read_directory(const std::filesystem::path& path) {
@@ -155,7 +159,7 @@ class SourceReader {
     if (database.empty()) return failure("a directory, but not in the format " + format_);
     if (is_plain_file(path / "hardstate")) return own_data(path);
     if (io::has_takeover_mark(database.parent_path().parent_path())) {
-      keys_.note(
+      keys_.note_gap(
           "anchor has taken this directory over, and etcd's data in it lacks all later writes");
     }
     const auto bytes = map(database);
@@ -173,7 +177,7 @@ class SourceReader {
     if (!format_.empty() && format_ != *format)
       return failure("its format is " + *format + ", not " + format_);
     if (database->lost_meta_page())
-      keys_.note(path.string() + ": a meta page is damaged, so the last write may be missing");
+      keys_.note_gap(path.string() + ": a meta page is damaged, so the last write may be missing");
     if (*format == "hashicorp") return read_hashicorp_log(*database, keys_);
     if (*format == "anchor-go") return add_go_server(path, *database);
     if (std::exchange(has_etcd_, true))

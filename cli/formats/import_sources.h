@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/formats/folder_scan.h"
 #include "cli/formats/go_directories.h"
 #include "io/import/key_set.h"
 
@@ -21,9 +22,10 @@ struct ImportSources {
   std::vector<std::string> paths;  // "-" is standard input
   std::string format;              // empty: recognised from each path's content
   GoCluster go_cluster;
-  bool exact = false;  // see TextFormat
-  // Called with each directory whose files include those of git. May be empty.
-  std::function<void(const std::string& directory)> found_git{};
+  bool exact = false;      // see TextFormat
+  bool all_files = false;  // see ScanRules
+  // Called with each directory whose files become keys. May be empty.
+  std::function<void(const std::string& directory, const FolderScan&)> scanned{};
 };
 
 // Returns whether a file with this beginning is anchor's snapshot, which may be damaged further on.

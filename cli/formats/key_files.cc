@@ -1,6 +1,9 @@
 #include "cli/formats/key_files.h"
 
 #include <sys/stat.h>
+
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <filesystem>
 
@@ -24,8 +27,10 @@ std::string path_in(const io::File& folder, const std::string& name) {
   return "/proc/self/fd/" + std::to_string(folder.descriptor()) + "/" + name;
 }
 
-std::string without_dot_names(const std::string& name) {
-  return name == "." ? "%2E" : name == ".." ? "%2E%2E" : name;
+// Encodes the names that no file can have, or that no import takes.
+std::string usable_name(const std::string& name) {
+  if (name == "..") return "%2E%2E";
+  return name == "." || name == ".git" ? "%2E" + name.substr(1) : name;
 }
 
 // Creates the subfolder if needed, and moves `folder` there. Returns false and sets errno if that
@@ -57,8 +62,11 @@ Result<void> read_key_file(const std::string& path, const std::string& key,
   return take(key, std::string_view(value).substr(0, *size));
 }
 
-Result<void> read_key_folder(const std::string& path, const std::string& prefix, int depth,
-                             const TakeKeyFile& take, const KeyFileRules& rules) {
+// `place` is the folder's path from the top, with a slash at its end, and `prefix` that of its
+// keys.
+Result<void> read_key_folder(const std::string& path, const std::string& place,
+                             const std::string& prefix, int depth, const TakeKeyFile& take,
+                             const KeyFileRules& rules) {
   if (depth > kDeepestFolder)
     return failure("the folders below " + in_quotes(prefix) + " are nested too deeply");
   const auto folder = io::File::open(path, O_RDONLY | O_DIRECTORY);
@@ -68,21 +76,21 @@ Result<void> read_key_folder(const std::string& path, const std::string& prefix,
   for (std::filesystem::directory_iterator at(path_in(*folder, ""), error), end;
        !error && at != end; at.increment(error)) {
     const std::string name = at->path().filename();
+    if (rules.skips && rules.skips(place + name)) continue;
     const auto status = at->symlink_status(error);
     if (error) break;
     const std::string key = prefix + (rules.decodes_names ? decoded_name(name) : name);
-    if (rules.skips && rules.skips(key)) continue;
     Result<void> read;
     if (is_regular_file(status)) {
       read = read_key_file(at->path(), key, take);
     } else if (is_directory(status)) {
       const bool cut = rules.decodes_names && name.size() > kNameBytes && name.ends_with('%');
-      read = read_key_folder(
-          at->path(), cut ? prefix + decoded_name(name.substr(0, name.size() - 1)) : key + "/",
-          depth + 1, take, rules);
+      read =
+          read_key_folder(at->path(), place + name + "/",
+                          cut ? prefix + decoded_name(name.substr(0, name.size() - 1)) : key + "/",
+                          depth + 1, take, rules);
     } else {
-      read = failure(in_quotes(key) +
-                     " is a symbolic link or a special file; remove it, or replace it by a copy");
+      read = special_file(key);
     }
     if (!read) return read;
   }
@@ -112,7 +120,7 @@ Result<void> write_key_file(const std::string& directory, std::string_view key,
       name.clear();
     }
     if (byte == '/' && !name.empty() && at + 1 < key.size() && ++slashes <= kSlashFolders) {
-      if (enter_folder(*folder, without_dot_names(name))) {
+      if (enter_folder(*folder, usable_name(name))) {
         name.clear();
         continue;
       }
@@ -123,14 +131,26 @@ Result<void> write_key_file(const std::string& directory, std::string_view key,
     name += plain ? std::string(1, key[at]) : io::percent_encoded(key.substr(at, 1));
   }
   const auto file =
-      io::File::open(path_in(*folder, without_dot_names(name)), O_WRONLY | O_CREAT | O_EXCL);
+      io::File::open(path_in(*folder, usable_name(name)), O_WRONLY | O_CREAT | O_EXCL);
   if (!file || !file->write_at(0, as_bytes(value))) return failed();
   return {};
 }
 
 Result<void> read_key_files(const std::string& directory, const TakeKeyFile& take,
                             const KeyFileRules& rules) {
-  return read_key_folder(directory, "", 0, take, rules);
+  return read_key_folder(directory, "", "", 0, take, rules);
+}
+
+std::unexpected<Error> special_file(std::string_view path) {
+  return failure(in_quotes(path) +
+                 " is a symbolic link or a special file; remove it, or replace it by a copy");
+}
+
+bool looks_like_backup(std::string_view name) {
+  static constexpr std::array kEndings{"~", "#", ".swp", ".swo", ".swn", ".bak", ".orig", ".rej"};
+  const std::string lower = lower_case(name);
+  return name.starts_with(".#") ||
+         std::ranges::any_of(kEndings, [&](const char* end) { return lower.ends_with(end); });
 }
 
 bool has_git_part(std::string_view path) {

@@ -19,8 +19,8 @@ using TakeKeyFile = std::function<Result<void>(std::string_view key, std::string
 
 struct KeyFileRules {
   bool decodes_names = true;  // otherwise a file's key is exactly its path
-  // Returns whether to leave out the file or folder with this key. May be empty.
-  std::function<bool(std::string_view key)> skips{};
+  // Returns whether to leave out the file or folder with this path from the top. May be empty.
+  std::function<bool(const std::string& path)> skips{};
 };
 
 // Reads all files below `directory`. Symbolic links and special files are errors. A file that is
@@ -28,6 +28,11 @@ struct KeyFileRules {
 Result<void> read_key_files(const std::string& directory, const TakeKeyFile& take,
                             const KeyFileRules& rules = {});
 
+// Returns the error for what is neither a file nor a folder.
+std::unexpected<Error> special_file(std::string_view path);
+
+// Returns whether editors and merge tools give such names to their copies and locks of a file.
+bool looks_like_backup(std::string_view name);
 // Returns whether one of the names in the path is ".git".
 bool has_git_part(std::string_view path);
 

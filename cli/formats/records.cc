@@ -1,6 +1,7 @@
 #include "cli/formats/records.h"
 
 #include <strings.h>
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -88,8 +89,9 @@ class RecordEvents {
     if (text.contains("ill-formed UTF-8"))
       return fail("the text is not UTF-8; save the file as UTF-8");
     if (const auto cause = text.find("syntax error"); cause != text.npos) text.remove_prefix(cause);
+    // The text that the library quotes may be a part of a secret.
     constexpr std::size_t kShownBytes = 200;
-    return fail(std::string(text.substr(0, kShownBytes)));
+    return fail(std::string(text.substr(0, std::min(text.find("; last read"), kShownBytes))));
   }
 
  private:

@@ -48,7 +48,7 @@ Result<void> add_api_record(const Record& record, io::KeySet& keys) {
   if (lease != 0 && ttl_ms != 0) {
     fields.lease = keys.lease(lease, ttl_ms);
   } else if (lease != 0 || ttl_ms != 0) {
-    keys.note("a key has only one of the fields 'lease' and 'ttl_ms'; it will not expire");
+    keys.note_gap("a key has only one of the fields 'lease' and 'ttl_ms'; it will not expire");
   }
   return keys.add(*key, *value, fields);
 }
@@ -82,7 +82,7 @@ Result<void> add_etcd_record(const Record& record, io::KeySet& keys) {
     return failure((key ? value : key).error().message +
                    "; if keys and values are plain text, use --format jsonl");
   if (record.find("lease") != nullptr)
-    keys.note("the TTL of a key's lease is not in etcd's record; the key will not expire");
+    keys.note_gap("the TTL of a key's lease is not in etcd's record; the key will not expire");
   return keys.add(*key, *value);
 }
 

@@ -67,8 +67,13 @@ std::string filter_authorities(const std::string& path, std::time_t time) {
   std::string kept;
   std::string block;
   std::string digits;
-  bool any_expired = false;
+  bool is_changed = false;
   for (std::string line; std::getline(lines, line);) {
+    // OpenSSL would skip the block if other lines preceded the byte-order mark.
+    if (line.starts_with("\xEF\xBB\xBF-----BEGIN ")) {
+      line.erase(0, line.find('-'));
+      is_changed = true;
+    }
     if (line.contains("-----BEGIN ")) {
       block.clear();
       digits.clear();
@@ -78,9 +83,9 @@ std::string filter_authorities(const std::string& path, std::time_t time) {
     if (!line.starts_with("-----END ")) continue;
     const bool expired = is_expired_intermediate(base64_decoded(digits).value_or(""), now);
     if (!expired) kept += block;
-    any_expired = any_expired || expired;
+    is_changed = is_changed || expired;
   }
-  return any_expired || in_directory ? kept : "";
+  return is_changed || in_directory ? kept : "";
 }
 
 }  // namespace

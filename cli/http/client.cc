@@ -7,6 +7,7 @@
 #include "cli/http/answer.h"
 #include "cli/http/endpoint.h"
 #include "cli/http/host_names.h"
+#include "core/base/text.h"
 
 namespace anchor::cli {
 namespace {
@@ -19,8 +20,13 @@ constexpr Duration kTimeToAnswer = 1500ms;
 // Maximum time that slow links and disks add to a timeout (ClientOptions::stretches).
 constexpr Duration kLongestStretch = 90s;
 // What an attempt gets beyond its share. A new connection with TLS brings its first answer after up
-// to four round trips, which the request's own data may lengthen.
-constexpr int kRoundTrips = 6;
+// to five round trips with the probe, which the request's own data may lengthen.
+constexpr int kRoundTrips = 7;
+// A long request checks its server after this silence. A watch gets a heartbeat before that.
+constexpr Duration kSuspectSilence = 4500ms;
+// The time in which the server of a stream must answer then. The stream can go on at any other.
+constexpr Duration kStreamPatience = 2s;
+constexpr Duration kNoLimit = std::chrono::days(24);  // about the most that libcurl takes
 
 // Returns the timeouts for the first of the remaining endpoints. An endpoint that does not answer
 // must leave time for the others, but one without a leader needs enough time to report that.
@@ -51,6 +57,14 @@ bool refuses_session(const Failure& failure) {
          failure.not_owner;
 }
 
+Failure replaced_by(raft::ClusterId other, raft::ClusterId own) {
+  return {.code = ExitCode::kUnreachable,
+          .cause = "cluster " + hex16(other.value()) + " has taken the place of cluster " +
+                   hex16(own.value()) + ", as after a restore",
+          .hint = "start the command again to use it; it may lack the newest writes",
+          .replaced = true};
+}
+
 }  // namespace
 
 // The results of a request's attempts so far.
@@ -66,6 +80,7 @@ struct Client::Tries {
   bool awaits_lookup = false;
   bool unresolved = false;
   Duration stretched{};
+  std::set<raft::ClusterId> other_clusters{};  // at given endpoints, in this round
 
   Duration left() const {
     return std::max(std::chrono::duration_cast<Duration>(deadline - Clock::now()), Duration(1));
@@ -74,6 +89,15 @@ struct Client::Tries {
   // end.
   void stretch(Duration for_links) {
     if (for_links > stretched) deadline += for_links - std::exchange(stretched, for_links);
+  }
+  Failure none_reached() const {
+    if (other_clusters.empty()) return unreachable(unreached, tls_hint, unresolved);
+    return {.code = ExitCode::kUnreachable,
+            .cause = unreached,
+            .hint =
+                "a client stays with the cluster that it reached first; if the other cluster "
+                "is meant, restart the client",
+            .server_code = "other_cluster"};
   }
   void add(TryOn&& try_on) {
     if (try_on.pause) pause = std::max(pause.value_or(0us), *try_on.pause);
@@ -88,7 +112,14 @@ struct Client::Tries {
   }
 };
 
-std::expected<HttpReplyIn, NoReply> Client::exchange(HttpSender& sender,
+Client::Client(ClientOptions options)
+    : options_(std::move(options)),
+      own_(options_.cluster ? options_.cluster : std::make_shared<OwnCluster>()),
+      cluster_(own_->current()),
+      endpoints_(options_.endpoints),
+      sender_(options_.security, std::bind_front(&Client::know, this)) {}
+
+std::expected<HttpReplyIn, NoReply> Client::exchange(CheckedSender& sender,
                                                      const std::string& endpoint,
                                                      const HttpRequestOut& request,
                                                      const HttpTimeouts& timeouts) {
@@ -108,13 +139,24 @@ std::expected<HttpReplyIn, NoReply> Client::exchange(HttpSender& sender,
 std::expected<HttpReplyIn, NoReply> Client::ask(const std::string& endpoint,
                                                 const HttpRequestOut& request,
                                                 const HttpTimeouts& timeouts) {
-  HttpSender sender(options_.security);
+  CheckedSender sender(options_.security, std::bind_front(&Client::know, this));
   return exchange(sender, endpoint, request, timeouts);
+}
+
+HttpTimeouts Client::for_long_work(const std::string& endpoint, const std::stop_token& stop) {
+  if (!options_.stretches) return {options_.timeout, options_.timeout};
+  const auto check = [this, endpoint, stop, next = Clock::now() + kSuspectSilence]() mutable {
+    if (Clock::now() < next) return true;
+    const bool answers = lives(endpoint, options_.timeout, stop);
+    next = Clock::now() + kSuspectSilence;
+    return answers;
+  };
+  return {options_.timeout, kNoLimit, check};
 }
 
 Reply Client::send(HttpRequestOut request) {
   const auto deadline = Clock::now() + options_.timeout + request.wait;
-  return send_until(std::move(request), deadline);
+  return following(&Client::send_until, std::move(request), deadline);
 }
 
 Reply Client::send_until(HttpRequestOut request, Clock::time_point deadline) {
@@ -124,14 +166,19 @@ Reply Client::send_until(HttpRequestOut request, Clock::time_point deadline) {
     tries.unreached.clear();
     tries.pause.reset();
     tries.awaits_lookup = tries.unresolved = false;
-    if (auto settled = try_all(request, tries)) return std::move(*settled);
+    tries.other_clusters.clear();
+    if (!is_replaced()) {
+      if (auto settled = try_all(request, tries)) return std::move(*settled);
+    }
+    if (auto replaced = replacement(tries, request.stop))
+      return std::unexpected(tries.unknown.value_or(*std::move(replaced)));
     const Duration pause = tries.pause.value_or(kPauseBetweenRounds);
     if (tries.unknown) {
       // Only a reply can settle the outcome, so retry even if little time is left.
       if (pause > tries.left()) return std::unexpected(std::move(*tries.unknown));
     } else if (!tries.refused) {
       if (tries.awaits_lookup && pause < tries.left()) continue;
-      return std::unexpected(unreachable(tries.unreached, tries.tls_hint, tries.unresolved));
+      return std::unexpected(tries.none_reached());
     } else if (!tries.pause || pause + least_for(request, options_.timeout) > tries.left()) {
       return std::unexpected(std::move(*tries.refused));
     }
@@ -153,11 +200,14 @@ HttpTimeouts Client::plan_attempt(const std::string& endpoint, HttpRequestOut& r
       waits && wait > 0ms) {
     request.target += "&wait=" + std::to_string(wait.count()) + "ms";
     timeouts.whole += wait;
-    timeouts.worth_waiting = liveness_check(endpoint, request.stop);
+    timeouts.worth_waiting = liveness_check(endpoint, options_.timeout, request.stop);
   } else if (request.takes_many_syncs && options_.stretches) {
-    timeouts.whole += kLongestStretch;
-    timeouts.worth_waiting = liveness_check(endpoint, request.stop);
-  } else if (!request.take_body) {
+    timeouts.whole = kNoLimit;
+    timeouts.worth_waiting = liveness_check(endpoint, options_.timeout, request.stop);
+  } else if (request.take_body) {
+    timeouts.worth_waiting = liveness_check(endpoint, kStreamPatience, request.stop);
+    timeouts.check_interval = 500ms;
+  } else {
     timeouts.connect += 3 * sender_.link_times().round_trip;
     timeouts.worth_waiting = share_check(endpoint, request, timeouts.whole, left);
     timeouts.check_interval = 20ms;
@@ -167,6 +217,7 @@ HttpTimeouts Client::plan_attempt(const std::string& endpoint, HttpRequestOut& r
 }
 
 std::optional<Reply> Client::try_all(const HttpRequestOut& request, Tries& tries) {
+  update_endpoints();
   std::vector<std::string> to_ask = endpoints_;
   if (!std::exchange(lookups_begun_, true)) begin_lookups(to_ask);
   for (std::size_t i = 0; i < to_ask.size(); ++i) {
@@ -181,13 +232,17 @@ std::optional<Reply> Client::try_all(const HttpRequestOut& request, Tries& tries
     if (i == 0 && !answer && !request.stop.stop_requested()) prefer_next_endpoint();
     tries.awaits_lookup |= !answer && answer.error().awaits_lookup;
     tries.unresolved |= !answer && answer.error().unresolved;
+    if (!answer && answer.error().other_cluster != raft::ClusterId() && is_given(endpoint))
+      tries.other_clusters.insert(answer.error().other_cluster);
     Verdict verdict = judge(endpoint, request, std::move(answer));
     if (auto* reply = std::get_if<HttpReplyIn>(&verdict)) {
       move_to_front(endpoint);
+      own_->served();
       return std::move(*reply);
     }
     if (auto* refused = std::get_if<Refused>(&verdict)) {
       move_to_front(endpoint);
+      if (refused->failure.denied_permanently()) judge_denial(refused->failure);
       const bool settled = !tries.unknown || refused->settles_earlier_tries;
       if (!settled && refused->failure.code == ExitCode::kDenied) {
         tries.unknown->cause += "; the next attempt was denied: " + refused->failure.cause;
@@ -213,15 +268,29 @@ std::optional<Reply> Client::try_all(const HttpRequestOut& request, Tries& tries
   return std::nullopt;
 }
 
-// Without this check, a request with a long wait would hang on a server that has stopped.
-std::function<bool()> Client::liveness_check(const std::string& endpoint,
+bool Client::lives(const std::string& endpoint, Duration patience,
+                   const std::stop_token& stop) const {
+  HttpSender sender(options_.security);
+  const ShownCluster shown = probe_cluster(sender, endpoint, {patience, patience}, stop);
+  return shown && (*shown == cluster() || *shown == raft::ClusterId());
+}
+
+// Without this check, a stream or a wait would hang on a server that has stopped.
+std::function<bool()> Client::liveness_check(const std::string& endpoint, Duration patience,
                                              const std::stop_token& stop) {
-  static constexpr Duration kInterval = 5s;
-  return [this, endpoint, stop, next = Clock::now() + kInterval]() mutable {
-    if (Clock::now() < next) return true;
-    next = Clock::now() + kInterval;
-    return ask(endpoint, {.target = "/livez", .stop = stop}, {options_.timeout, options_.timeout})
-        .has_value();
+  return [this, endpoint, patience, stop, checked = Clock::now()]() mutable {
+    if (is_replaced()) return false;
+    const LinkTimes link = sender_.link_times();
+    const Duration for_link = kRoundTrips * link.round_trip;
+    if (link.silence >= kSuspectSilence && Clock::now() - checked >= kSuspectSilence) {
+      if (!lives(endpoint, patience + for_link, stop)) return false;
+      checked = Clock::now();
+    }
+    if (learns_endpoints_ && own_->claim_member_update(cluster())) {
+      CheckedSender sender(options_.security, std::bind_front(&Client::know, this));
+      update_members(sender, endpoint, 1s + for_link);
+    }
+    return true;
   };
 }
 
@@ -232,7 +301,7 @@ std::function<bool()> Client::share_check(const std::string& endpoint,
   static constexpr Duration kProbeTime = 600ms;
   return [this, endpoint, stop = request.stop, share, all, began = Clock::now(), granted = share,
           probes = request.writes() && share >= kTimeToAnswer]() mutable {
-    const auto [round_trip, travel] = sender_.link_times();
+    const auto [round_trip, travel, silence] = sender_.link_times();
     // A fixed timeout must leave time for another endpoint, if it suffices for two.
     const Duration for_next = (kRoundTrips - 1) * round_trip;
     const Duration spare = options_.stretches || all < 2 * for_next
@@ -244,7 +313,8 @@ std::function<bool()> Client::share_check(const std::string& endpoint,
                           std::chrono::duration_cast<Duration>(Clock::now() - began);
     if (left <= Duration::zero()) return false;
     if (!probes || granted + for_link >= most || left > kProbeTime + 5 * round_trip) return true;
-    const auto ready = ask(endpoint, {.target = "/readyz", .stop = stop}, {left, left});
+    const auto ready =
+        ask(endpoint, {.target = "/readyz", .stop = stop, .for_any_cluster = true}, {left, left});
     probes = ready && ready->status == 200;
     if (probes) granted += share;
     return true;
@@ -252,6 +322,7 @@ std::function<bool()> Client::share_check(const std::string& endpoint,
 }
 
 void Client::prefer_next_endpoint() {
+  update_endpoints();
   std::ranges::rotate(endpoints_, endpoints_.begin() + 1);
 }
 
@@ -268,10 +339,108 @@ void Client::note(const std::string& cause, const char* consequence) {
   if (options_.note && noted_.insert(cause).second) options_.note(cause + consequence);
 }
 
+// --- The cluster and its members -----------------------------------------------------------------
+
+raft::ClusterId Client::cluster() const {
+  const raft::ClusterId id = cluster_;
+  return id != raft::ClusterId() ? id : own_->first();
+}
+
+void Client::stay_with(raft::ClusterId id) {
+  may_follow_ = false;
+  own_->reach(id);
+  if (cluster() != id) {
+    // These belong to the other cluster.
+    session_.reset();
+    revision_ = 0;
+    endpoints_ = options_.endpoints;
+  }
+  cluster_ = id;
+}
+
+bool Client::is_given(const std::string& endpoint) const {
+  return std::ranges::count(options_.endpoints, endpoint) > 0;
+}
+
+Addressee Client::know(const std::string& endpoint, raft::ClusterId shown) const {
+  if (is_given(endpoint)) own_->reach(shown);
+  return {.own = cluster(), .shown = shown, .is_given = is_given(endpoint)};
+}
+
+// A denial of the first request is most likely a mistake in the options, so it is final.
+void Client::judge_denial(Failure& denial) const {
+  const bool is_at_successor = cluster() != own_->first();
+  if (is_at_successor) {
+    denial.cause += " (in cluster " + hex16(cluster().value()) +
+                    ", which has taken the place of cluster " + hex16(own_->first().value()) + ")";
+  }
+  const bool awaits_token = !denial.forbidden() && options_.security.token_source != nullptr;
+  denial.may_pass = own_->has_served() && (is_at_successor || awaits_token);
+}
+
+std::optional<Failure> Client::replacement(const Tries& tries, const std::stop_token& stop) {
+  successor_ = {};
+  if (is_replaced()) return replaced_by(own_->current(), cluster());
+  for (const raft::ClusterId other : tries.other_clusters) {
+    if (!own_->is_replaced_by(other, options_.endpoints, options_.security, stop)) continue;
+    successor_ = other;
+    return replaced_by(other, cluster());
+  }
+  return std::nullopt;
+}
+
+Reply Client::following(Call call, HttpRequestOut request, Clock::time_point deadline) {
+  if (may_follow_) {
+    stay_with(own_->current());
+    Reply reply = (this->*call)(request, deadline);
+    if (reply || !reply.error().replaced) return reply;
+    if (successor_ != raft::ClusterId())
+      own_->follow(successor_, options_.endpoints, options_.security);
+    stay_with(own_->current());
+  }
+  return (this->*call)(std::move(request), deadline);
+}
+
+void Client::learn_endpoints(Duration longest) {
+  learns_endpoints_ = true;
+  if (own_->claim_member_update(cluster()) || cluster() == raft::ClusterId())
+    update_members(sender_, endpoints_[0], longest);
+}
+
+void Client::update_members(CheckedSender& sender, const std::string& endpoint, Duration longest) {
+  const auto reply = exchange(sender, endpoint, {.target = "/members"}, {longest, longest});
+  if (reply) adopt_endpoints(list_in(json_of(*reply).value_or(Json()), "members"));
+}
+
+void Client::adopt_endpoints(const Json& members) {
+  std::vector<std::string> addresses;
+  for (const Json& member : members) {
+    std::string address = text_in(member, "http_address");
+    if (parse_endpoints(address)) addresses.push_back(std::move(address));
+  }
+  if (!addresses.empty()) own_->set_members(cluster(), std::move(addresses));
+}
+
+void Client::update_endpoints() {
+  const std::vector<std::string> members = own_->members(cluster());
+  // The first endpoint may be that of a leader which a server has named.
+  const auto is_outdated = [&](const std::string& endpoint) {
+    return !is_given(endpoint) && std::ranges::count(members, endpoint) == 0;
+  };
+  endpoints_.erase(std::remove_if(endpoints_.begin() + 1, endpoints_.end(), is_outdated),
+                   endpoints_.end());
+  for (const std::string& member : members) {
+    if (std::ranges::count(endpoints_, member) == 0) endpoints_.push_back(member);
+  }
+}
+
 // --- Writes that take effect exactly once --------------------------------------------------------
 
 Reply Client::write(HttpRequestOut request) {
-  auto deadline = Clock::now() + options_.timeout;
+  return following(&Client::write_until, std::move(request), Clock::now() + options_.timeout);
+}
+
+Reply Client::write_until(HttpRequestOut request, Clock::time_point deadline) {
   if (session_ && session_->expires < Clock::now()) close_session();
   if (session_) {
     Reply reply = write_in_session(request, deadline);
@@ -319,7 +488,7 @@ Reply Client::write_in_session(HttpRequestOut request, Clock::time_point deadlin
   request.harmless_twice = true;
   // Through a follower, a value crosses two links. Other addresses may not be reachable from here.
   constexpr std::size_t kLargeBytes = 256 << 10;
-  if (request.body.size() >= kLargeBytes && std::ranges::count(options_.endpoints, leader_) > 0)
+  if (request.body.size() >= kLargeBytes && is_given(leader_))
     move_to_front(std::exchange(leader_, {}));
   auto reply = send_until(std::move(request), deadline);
   const std::uint64_t revision = reply ? number_header(*reply, "Anchor-Revision").value_or(0) : 0;
@@ -374,7 +543,7 @@ void Client::read_status(Clock::time_point deadline) {
     if (text_in(peer, "id") == text_in(*status, "leader_id"))
       leader_ = text_in(peer, "http_address");
   }
-  if (endpoints_.size() == 1) adopt_endpoints(peers);
+  if (options_.endpoints.size() == 1) adopt_endpoints(peers);
 }
 
 std::expected<void, Failure> Client::read_members(Clock::time_point deadline) {
@@ -383,7 +552,7 @@ std::expected<void, Failure> Client::read_members(Clock::time_point deadline) {
   if (!reply) return std::unexpected(reply.error());
   const Json answer = json_of(*reply).value_or(Json());
   const Json& members = list_in(answer, "members");
-  if (endpoints_.size() == 1) adopt_endpoints(members);
+  if (options_.endpoints.size() == 1) adopt_endpoints(members);
   const auto state =
       send_until({.target = revision_target().add("consistency", "stale").text()}, deadline);
   const std::uint64_t revision = state ? number_header(*state, "Anchor-Revision").value_or(0) : 0;
@@ -396,22 +565,6 @@ std::expected<void, Failure> Client::read_members(Clock::time_point deadline) {
     leader_ = text_in(member, "http_address");
   }
   return {};
-}
-
-void Client::learn_endpoints(Duration longest) {
-  if (endpoints_.size() > 1) return;
-  const auto reply = exchange(sender_, endpoints_[0], {.target = "/members"}, {longest, longest});
-  if (!reply) return;
-  const auto json = json_of(*reply);
-  if (json) adopt_endpoints(list_in(*json, "members"));
-}
-
-void Client::adopt_endpoints(const Json& members) {
-  const std::string known = endpoints_[0];
-  for (const Json& member : members) {
-    const std::string address = text_in(member, "http_address");
-    if (address != known && parse_endpoints(address)) endpoints_.push_back(address);
-  }
 }
 
 void Client::close_session() {

@@ -76,9 +76,10 @@ struct HttpTransfer {
   const HttpRequestOut& request;
   const HttpTimeouts timeouts;
   HttpReplyIn reply{};
-  int sends = 0;        // how often libcurl was connected and about to send the request
-  bool begun = false;   // whether take_body was called
-  bool enough = false;  // whether take_body has stopped the stream
+  int sends = 0;               // how often libcurl was connected and about to send the request
+  bool not_connected = false;  // see HttpRequestOut::needs_open_connection
+  bool begun = false;          // whether take_body was called
+  bool enough = false;         // whether take_body has stopped the stream
   Clock::time_point heard = Clock::now();
   std::array<char, CURL_ERROR_SIZE> detail{};
   HeaderList headers{};
@@ -179,7 +180,10 @@ void set_timeouts(CURL* curl, HttpTransfer& transfer) {
 }
 
 // Opens sockets that child processes do not inherit.
-curl_socket_t open_socket(void*, curlsocktype, curl_sockaddr* address) {
+curl_socket_t open_socket(void* target, curlsocktype, curl_sockaddr* address) {
+  auto& transfer = *static_cast<HttpTransfer*>(target);
+  transfer.not_connected = transfer.request.needs_open_connection;
+  if (transfer.not_connected) return CURL_SOCKET_BAD;
   return ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
 }
 
@@ -231,7 +235,10 @@ void set_up(CURL* curl, const std::string& url, HttpTransfer& transfer) {
   curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
   curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, open_socket);
-  curl_easy_setopt(curl, CURLOPT_FRESH_CONNECT, transfer.request.repeatable() ? 0L : 1L);
+  curl_easy_setopt(curl, CURLOPT_OPENSOCKETDATA, &transfer);
+  curl_easy_setopt(
+      curl, CURLOPT_FRESH_CONNECT,
+      transfer.request.repeatable() || transfer.request.needs_open_connection ? 0L : 1L);
   curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_body);
   curl_easy_setopt(curl, CURLOPT_WRITEDATA, &transfer);
   curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, take_header);
@@ -328,14 +335,6 @@ NoReply unresolved(const std::string& host, const std::optional<Result<io::IpAdd
   return {.cause = host_names().trouble(host), .awaits_lookup = !found, .unresolved = true};
 }
 
-// Returns the timeouts that are left of those that began at this time.
-HttpTimeouts left_of(HttpTimeouts timeouts, Clock::time_point began) {
-  const auto spent = std::chrono::duration_cast<Duration>(Clock::now() - began);
-  timeouts.connect -= spent;
-  timeouts.whole -= spent;
-  return timeouts;
-}
-
 void measure_link(const HttpTransfer& transfer, LinkTimes& times) {
   // A longer handshake has probably lost a packet.
   constexpr Duration kLongestRoundTrip = 500ms;
@@ -346,6 +345,7 @@ void measure_link(const HttpTransfer& transfer, LinkTimes& times) {
   if (connections > 0 && connected_us > 0)
     times.round_trip = std::min(Duration(connected_us), kLongestRoundTrip);
   times.travel = transfer.upload.time() + transfer.download.time();
+  times.silence = std::chrono::duration_cast<Duration>(Clock::now() - transfer.heard);
 }
 
 // Does what curl_easy_perform() does, which could give up only once a second. Requires: the
@@ -382,6 +382,11 @@ std::string in_one_unit(Duration duration) {
   return std::to_string(duration / unit.size) + unit.name;
 }
 
+HttpTimeouts HttpTimeouts::left_since(Clock::time_point began) const {
+  const auto spent = std::chrono::duration_cast<Duration>(Clock::now() - began);
+  return {connect - spent, whole - spent, worth_waiting, check_interval};
+}
+
 std::optional<NoReply> tls_required(int status, std::string_view body) {
   if (status != 400) return std::nullopt;
   if (!body.starts_with("tls_required:") && !body.contains(R"("code":"tls_required")"))
@@ -415,10 +420,14 @@ HttpTransfer::HttpTransfer(CURL* handle, const Security& security, const std::st
   set_up(curl, security.url_of(endpoint) + request.target, *this);
   if (security.https) set_tls(curl, security);
   set_timeouts(curl, *this);
-  headers = set_request(curl, request, security.authorization_header());
+  headers = set_request(curl, request, request.anonymous ? "" : security.authorization_header());
 }
 
 std::expected<HttpReplyIn, NoReply> HttpTransfer::finish(CURLcode result) {
+  if (not_connected) {
+    return std::unexpected(NoReply{
+        .cause = "the connection was closed", .maybe_sent = sends > 0, .not_connected = true});
+  }
   // If a stream was interrupted, its data has already been passed on, so the reply counts as
   // complete.
   if (result != CURLE_OK && !streams(*this)) {
@@ -467,21 +476,26 @@ std::expected<HttpReplyIn, NoReply> HttpSender::exchange(const std::string& endp
     if (!found || !*found) return std::unexpected(unresolved(*host, found));
     addresses = **found;
   }
-  if (addresses.size() < 2) return perform(endpoint, addresses, request, left_of(timeouts, began));
+  if (addresses.size() < 2)
+    return perform(endpoint, addresses, request, timeouts.left_since(began));
   auto& [first, earliest_change] = rotations_[endpoint];
   std::ranges::rotate(addresses, std::next(addresses.begin(),
                                            static_cast<std::ptrdiff_t>(first % addresses.size())));
-  auto reply = perform(endpoint, addresses, request, left_of(timeouts, began));
+  auto reply = perform(endpoint, addresses, request, timeouts.left_since(began));
   // libcurl would stay with this server for as long as it accepts connections. The pause spares an
   // overloaded cluster a handshake for each refusal.
   if ((!reply || reply->status == 503) && Clock::now() >= earliest_change) {
     earliest_change = Clock::now() + std::chrono::milliseconds(500);
     ++first;
-    curl_easy_cleanup(std::exchange(curl_, curl_easy_init()));
-    curl_multi_cleanup(std::exchange(multi_, curl_multi_init()));
-    ANCHOR_ASSERT(curl_ != nullptr && multi_ != nullptr);  // out of memory
+    close_connections();
   }
   return reply;
+}
+
+void HttpSender::close_connections() {
+  curl_easy_cleanup(std::exchange(curl_, curl_easy_init()));
+  curl_multi_cleanup(std::exchange(multi_, curl_multi_init()));
+  ANCHOR_ASSERT(curl_ != nullptr && multi_ != nullptr);  // out of memory
 }
 
 std::expected<HttpReplyIn, NoReply> HttpSender::perform(const std::string& endpoint,
@@ -536,7 +550,7 @@ bool HttpExchanges::begin_resolved() {
   std::vector<std::pair<Answered, NoReply>> failed;
   for (std::unique_ptr<Exchange>& exchange : exchanges_) {
     if (exchange->transfer) continue;
-    const HttpTimeouts left = left_of(exchange->timeouts, exchange->began);
+    const HttpTimeouts left = exchange->timeouts.left_since(exchange->began);
     io::IpAddresses addresses;
     if (const auto host = name_to_look_up(exchange->endpoint)) {
       const auto found =

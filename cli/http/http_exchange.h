@@ -2,6 +2,7 @@
 
 #include <poll.h>
 
+#include <chrono>
 #include <cstdint>
 #include <expected>
 #include <functional>
@@ -17,6 +18,7 @@
 #include "cli/http/security.h"
 #include "core/base/bytes.h"
 #include "core/base/time.h"
+#include "core/raft/types/raft_types.h"
 #include "io/http/http_message.h"
 #include "io/http/percent_encoding.h"
 #include "io/net/name_cache.h"
@@ -71,6 +73,12 @@ struct HttpRequestOut {
   bool takes_many_syncs = false;
   // Ends the request within about a second.
   std::stop_token stop{};
+  // For Client: a server of another cluster may answer too. It gets credentials only if the user
+  // has named its endpoint.
+  bool for_any_cluster = false;
+  bool anonymous = false;  // no token or password is sent
+  // Fails with NoReply::not_connected instead of making a new connection.
+  bool needs_open_connection = false;
 
   bool writes() const { return method != io::HttpMethod::kGet && method != io::HttpMethod::kHead; }
   bool repeatable() const { return !writes() || harmless_twice; }
@@ -97,7 +105,9 @@ struct NoReply {
   std::string tls_hint{};
   // The name server has not answered yet. The lookup goes on, so a later attempt may succeed.
   bool awaits_lookup = false;
-  bool unresolved = false;  // the last lookup of the server's name has found no address
+  bool unresolved = false;          // the last lookup of the server's name has found no address
+  bool not_connected = false;       // see HttpRequestOut::needs_open_connection
+  raft::ClusterId other_cluster{};  // that of the server, if it is not the client's
 };
 
 // Returns the problem if this is the reply of a TLS port to a plain request.
@@ -110,12 +120,20 @@ struct HttpTimeouts {
   // be empty.
   std::function<bool()> worth_waiting{};
   Duration check_interval = 1s;
+
+  // Returns what is left of these timeouts if they began at this time.
+  HttpTimeouts left_since(std::chrono::steady_clock::time_point began) const;
+  // The same for a further request, which gets the whole time to connect again.
+  HttpTimeouts rest_since(std::chrono::steady_clock::time_point began) const {
+    return {connect, left_since(began).whole, worth_waiting, check_interval};
+  }
 };
 
 // What a request has shown about its link so far.
 struct LinkTimes {
   Duration round_trip{};  // the time of the last TCP handshake, perhaps of an earlier request
   Duration travel{};      // from the first to the last bytes of each body
+  Duration silence{};     // since the request began, or since the last bytes of its stream
 };
 
 // Sends requests with libcurl, one at a time. The connection is reused for the next request, except
@@ -132,6 +150,7 @@ class HttpSender {
   std::expected<HttpReplyIn, NoReply> exchange(const std::string& endpoint,
                                                const HttpRequestOut& request,
                                                const HttpTimeouts& timeouts);
+  void close_connections();
   // Returns the times of the current or the last request.
   const LinkTimes& link_times() const { return link_times_; }
 
@@ -165,7 +184,7 @@ class HttpExchanges {
   HttpExchanges(const HttpExchanges&) = delete;
   HttpExchanges& operator=(const HttpExchanges&) = delete;
 
-  // Starts a request, which must not have a body. A later wait() calls `answered`, which may start
+  // Starts a request, whose body must outlive it. A later wait() calls `answered`, which may start
   // more requests.
   void start(const std::string& endpoint, HttpRequestOut request, const HttpTimeouts& timeouts,
              Answered answered);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "cli/http/whole_list.h"
 #include "core/base/text.h"
 #include "core/kv/types/limits.h"
 #include "io/text/json_bytes.h"
@@ -12,6 +13,10 @@ namespace {
 
 // A page is also limited to 4 MiB.
 constexpr std::uint64_t kPageKeys = 1000;
+// Enough for any configuration, and little delay before the first key of a long list.
+constexpr std::size_t kAheadBytes = 64 << 20;
+constexpr const char* kLongerHistoryHint =
+    "the history is too short for this list; 'anchorctl settings' shows and changes its limits";
 
 // Returns whether the transaction only reads, so that it can be sent twice. Invalid transactions
 // are left for the server to reject.
@@ -40,7 +45,46 @@ void ReadOptions::add_to(Target& target) const {
 }
 
 std::expected<std::optional<Json>, Failure> KeyPages::next() {
-  if (ended_) return std::nullopt;
+  if (ahead_.empty()) {
+    if (ended_) return std::nullopt;
+    const bool is_first = revision_ == 0;
+    auto page = fetch();
+    if (!page && !is_first && page.error().server_code == "compacted")
+      page.error().hint = kLongerHistoryHint;
+    if (!page) return std::unexpected(page.error());
+    if (!is_first || ended_ || query_.read.revision) return std::move(page->json);
+    ahead_.push_back(std::move(page->text));
+    if (const auto read = read_ahead(); !read) return std::unexpected(read.error());
+  }
+  Json page = Json::parse(ahead_.front(), nullptr, /*allow_exceptions=*/false);
+  ahead_.pop_front();
+  return page;
+}
+
+std::expected<void, Failure> KeyPages::read_ahead() {
+  for (std::size_t bytes = 0; !ended_ && (bytes < kAheadBytes || query_.reads_all_first);) {
+    auto page = fetch();
+    if (page) {
+      bytes += ahead_.emplace_back(std::move(page->text)).size();
+      continue;
+    }
+    ahead_.clear();
+    ended_ = true;
+    Failure& lost = page.error();
+    if (lost.server_code != "compacted") return std::unexpected(lost);
+    auto pages = read_whole_list(client_, query_);
+    if (!pages) {
+      if (query_.stop.stop_requested()) lost.code = ExitCode::kInterrupted;
+      lost.cause += "; reading all keys in one answer has failed too: " + pages.error().cause;
+      lost.hint = kLongerHistoryHint;
+      return std::unexpected(lost);
+    }
+    ahead_ = *std::move(pages);
+  }
+  return {};
+}
+
+std::expected<KeyPages::Page, Failure> KeyPages::fetch() {
   const std::uint64_t left = query_.limit ? *query_.limit - taken_ : kPageKeys;
   Target target("/kv/");
   target.add("prefix", query_.prefix).add("limit", std::min(left, kPageKeys));
@@ -56,7 +100,9 @@ std::expected<std::optional<Json>, Failure> KeyPages::next() {
     target.add("consistency", query_.read.consistency);
     target.add("revision", revision_).add("start", start_);
   }
-  auto page = ask_json(client_, {.target = target.text(), .stop = query_.stop});
+  auto reply = client_.send({.target = target.text(), .stop = query_.stop});
+  if (!reply) return std::unexpected(reply.error());
+  auto page = json_of(*reply);
   if (!page) return std::unexpected(page.error());
   const std::uint64_t revision = number_in(*page, "revision");
   if (revision == 0 || !page->contains("kvs")) return std::unexpected(foreign_reply("list"));
@@ -69,7 +115,7 @@ std::expected<std::optional<Json>, Failure> KeyPages::next() {
     if (!start) return std::unexpected(start.error());
     start_ = *std::move(start);
   }
-  return *std::move(page);
+  return Page{std::move(reply->body), *std::move(page)};
 }
 
 std::expected<Json, Failure> count_keys(Client& client, const std::string& prefix,

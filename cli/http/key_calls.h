@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <expected>
 #include <optional>
 #include <stop_token>
@@ -24,8 +25,11 @@ struct ReadOptions {
   void add_to(Target& target) const;
 };
 
-// Reads the keys with a prefix page by page, all from the same revision. Memory use is limited to
-// one page, whatever the length of the list.
+// Reads the keys with a prefix page by page, all from the same revision.
+//
+// That revision may leave the history between two pages, and a page that was returned cannot be
+// taken back. So the first call reads up to 64 MiB ahead. If the revision is lost meanwhile, it
+// begins again with read_whole_list(). If it is lost later, next() fails.
 class KeyPages {
  public:
   struct Query {
@@ -37,6 +41,8 @@ class KeyPages {
     std::optional<std::uint64_t> limit{};
     ReadOptions read{};
     std::stop_token stop{};
+    // Reads all pages ahead; for a caller that keeps all keys in memory anyway.
+    bool reads_all_first = false;
   };
   // The client must outlive this object.
   KeyPages(Client& client, Query query) : client_(client), query_(std::move(query)) {}
@@ -46,12 +52,21 @@ class KeyPages {
   std::expected<std::optional<Json>, Failure> next();
 
  private:
+  struct Page {
+    std::string text;
+    Json json;
+  };
+  // Asks for the next page. Requires: !ended_.
+  std::expected<Page, Failure> fetch();
+  std::expected<void, Failure> read_ahead();
+
   Client& client_;
   const Query query_;
   std::uint64_t taken_ = 0;
   std::uint64_t revision_ = 0;  // the revision of all pages; 0 before the first page
   std::string start_;
-  bool ended_ = false;
+  bool ended_ = false;             // the last page was fetched
+  std::deque<std::string> ahead_;  // pages that were fetched, but not returned yet
 };
 
 // Returns the HTTP API's list without its keys; "count" is the number of keys with the prefix.

@@ -30,7 +30,24 @@ LeaseKeeper::LeaseKeeper(ClientOptions client, Options options)
       // An attempt that gets no reply must leave time for another one.
       timeout_(std::min(client.timeout, options_.ttl / 3)),
       client_(with_timeout(std::move(client), timeout_)),
-      stopped_(::eventfd(0, EFD_CLOEXEC)) {}
+      stopped_(::eventfd(0, EFD_CLOEXEC)) {
+  if (options_.cluster != raft::ClusterId()) client_.stay_with(options_.cluster);
+}
+
+void LeaseKeeper::learn_endpoints() {
+  learns_endpoints_ = true;
+  client_.learn_endpoints(timeout_ / 2);
+}
+
+bool LeaseKeeper::replaced() const {
+  if (client_.is_replaced()) replaced_ = true;
+  return replaced_;
+}
+
+LeaseKeeper::Renewal LeaseKeeper::last() const {
+  const std::scoped_lock lock(mutex_);
+  return last_;
+}
 
 LeaseKeeper::Renewal LeaseKeeper::renew_first(const std::function<bool()>& give_up) {
   const auto end = BootClock::now() + options_.ttl;
@@ -58,15 +75,18 @@ void LeaseKeeper::run(const std::stop_token& stop) {
   std::array<pollfd, 2> events{{{.fd = stopped_.number(), .events = POLLIN, .revents = 0},
                                 {.fd = timer_.descriptor(), .events = POLLIN, .revents = 0}}};
   const Duration ttl = options_.ttl;
-  const Duration retry = options_.persistent ? std::min<Duration>(ttl / 30, 1s) : ttl / 30;
+  const Duration retry = std::min<Duration>(ttl / 30, 1s);
+  // A restored cluster may give a lock to another client, so its holder must notice that soon.
+  const Duration interval = options_.persistent ? ttl / 3 : std::min<Duration>(ttl / 3, 3s);
   bool kept = true;
   while (worth_renewing()) {
-    // Renew three times per TTL, and retry soon after a failure. A signal only makes it earlier.
-    timer_.set(BootClock::now() + (kept ? ttl / 3 : retry));
+    // A signal only makes it earlier.
+    timer_.set(BootClock::now() + (kept ? interval : retry));
     ::poll(events.data(), events.size(), -1);
     // If the machine was suspended, the lease may have expired.
     if (stop.stop_requested() || !worth_renewing()) return;
     kept = renew(stop).has_value();
+    if (kept && learns_endpoints_) learn_endpoints();
   }
 }
 
@@ -81,9 +101,14 @@ LeaseKeeper::Renewal LeaseKeeper::renew(const std::stop_token& stop) {
     lasts_until_ = sent;
     ended_ = true;
   } else {
-    denied_ = reply.error().denied_permanently();
+    denied_ = reply.error().denied_finally() || (reply.error().denied_permanently() && !lasts());
+    if (reply.error().replaced) replaced_ = true;
   }
   Renewal renewal = reply ? Renewal() : std::unexpected(reply.error());
+  {
+    const std::scoped_lock lock(mutex_);
+    last_ = renewal;
+  }
   if (options_.attempted) options_.attempted(renewal);
   return renewal;
 }

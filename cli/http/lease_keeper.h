@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <mutex>
 #include <stop_token>
 #include <thread>
 
@@ -21,6 +22,7 @@ class LeaseKeeper {
   struct Options {
     std::uint64_t lease = 0;
     Duration ttl{};
+    raft::ClusterId cluster{};  // that has granted the lease; zero: the program's current one
     // Whether to go on after lasts_until(). The lease may still exist then, because leases do not
     // expire while there is no leader.
     bool persistent = false;
@@ -31,7 +33,7 @@ class LeaseKeeper {
   LeaseKeeper(ClientOptions client, Options options);
 
   // See Client::learn_endpoints(). Call before start().
-  void learn_endpoints() { client_.learn_endpoints(timeout_); }
+  void learn_endpoints();
   // Renews the lease for the first time. Tries that for up to one TTL, or until `give_up` returns
   // true.
   Renewal renew_first(const std::function<bool()>& give_up);
@@ -44,12 +46,19 @@ class LeaseKeeper {
 
   // Returns until when the lease is certain to last. A time in the past means that it may have
   // expired.
-  BootClock::time_point lasts_until() const { return lasts_until_.load(); }
+  BootClock::time_point lasts_until() const {
+    return replaced() ? BootClock::time_point() : lasts_until_.load();
+  }
   bool lasts() const { return lasts_until() > BootClock::now(); }
-  // Returns whether a server has reported that the lease has ended.
-  bool ended() const { return ended_.load(); }
+  // Returns whether a server has reported that the lease has ended, or replaced() is true.
+  bool ended() const { return ended_.load() || replaced(); }
+  // Returns whether another cluster has taken the place of the lease's. A restored cluster may lack
+  // the lease, and give its id or its lock to another client.
+  bool replaced() const;
   // Returns whether a server has refused the credentials. The lease is then left to expire.
   bool denied() const { return denied_.load(); }
+  // Returns the result of the last attempt.
+  Renewal last() const;
 
  private:
   bool worth_renewing() const { return !ended() && !denied() && (options_.persistent || lasts()); }
@@ -62,6 +71,10 @@ class LeaseKeeper {
   std::atomic<BootClock::time_point> lasts_until_{};
   std::atomic<bool> ended_ = false;
   std::atomic<bool> denied_ = false;
+  mutable std::atomic<bool> replaced_ = false;  // stays true if the cluster returns
+  mutable std::mutex mutex_;
+  Renewal last_;  // guarded by the mutex
+  bool learns_endpoints_ = false;
   BootTimer timer_;
   const Descriptor stopped_;  // readable when the thread must end
   std::jthread thread_;

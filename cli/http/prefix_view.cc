@@ -27,8 +27,9 @@ Duration scattered(Duration time) {
 }  // namespace
 
 std::expected<void, Failure> PrefixView::load(const std::stop_token& stop) {
+  client_.may_follow();
   ViewState loaded;
-  KeyPages pages(client_, {.prefix = options_.prefix, .stop = stop});
+  KeyPages pages(client_, {.prefix = options_.prefix, .stop = stop, .reads_all_first = true});
   while (true) {
     const auto page = pages.next();
     if (!page) return std::unexpected(page.error());
@@ -55,20 +56,29 @@ std::expected<void, Failure> PrefixView::load(const std::stop_token& stop) {
   return {};
 }
 
-std::expected<void, Failure> PrefixView::start() {
-  return start_thread(thread_, [this](const std::stop_token& stop) { run(stop); });
+std::expected<void, Failure> PrefixView::reload() {
+  if (!thread_.joinable()) return load();
+  thread_ = {};
+  const auto loaded = load();
+  const auto started = start(loaded.has_value());
+  return loaded ? started : loaded;
 }
 
-void PrefixView::run(const std::stop_token& stop) {
+std::expected<void, Failure> PrefixView::start(bool is_loaded) {
+  return start_thread(thread_,
+                      [this, is_loaded](const std::stop_token& stop) { run(is_loaded, stop); });
+}
+
+void PrefixView::run(bool is_loaded, const std::stop_token& stop) {
   constexpr Duration kLongestWait = 2s;
   constexpr Duration kPauseBetweenLists = 15s;
   Duration pause = kPauseBeforeRetry;
-  for (bool is_loaded = state_.generation > 0;; is_loaded = false) {
+  for (;; is_loaded = false) {
     const auto loaded = is_loaded ? std::expected<void, Failure>() : load(stop);
     const auto began = std::chrono::steady_clock::now();
     const auto followed = loaded ? follow(stop) : loaded;
     if (stop.stop_requested()) return;
-    const bool is_denied = !followed && followed.error().denied_permanently();
+    const bool is_denied = !followed && followed.error().denied_finally();
     const bool only_lists = loaded && !followed && ++failed_watches_ >= kFailedWatchesMost;
     if (!loaded || is_denied || only_lists) publish([&] { problem_ = followed.error(); });
     if (is_denied) return;
@@ -147,7 +157,7 @@ std::optional<Failure> PrefixView::problem() const {
 std::expected<SharedViewState, Failure> PrefixView::next(std::uint64_t known,
                                                          const std::stop_token& stop) const {
   std::unique_lock lock(mutex_);
-  const auto has_ended = [&] { return problem_ && problem_->denied_permanently(); };
+  const auto has_ended = [&] { return problem_ && problem_->denied_finally(); };
   published_.wait(lock, stop, [&] { return state_.generation > known || has_ended(); });
   if (stop.stop_requested())
     return std::unexpected(Failure{ExitCode::kInterrupted, "the wait for a change was stopped"});

@@ -39,12 +39,15 @@ class PrefixView {
   // Reads the present state. Requires: start() was not called yet.
   std::expected<void, Failure> load(const std::stop_token& stop = {});
   // Starts the thread, which begins with load() if there is no state yet. It runs until this object
-  // is destroyed, or the problem is Failure::denied_permanently().
-  std::expected<void, Failure> start();
+  // is destroyed, or the problem is Failure::denied_finally().
+  std::expected<void, Failure> start() { return start(state_.generation > 0); }
+  // Like load(), but also after start(). The thread is stopped meanwhile.
+  std::expected<void, Failure> reload();
 
   // Returns ViewState::generation without copying the state; zero before the first state.
   std::uint64_t generation() const;
   SharedViewState state() const;
+  raft::ClusterId cluster() const { return client_.cluster(); }
   // Returns why the keys cannot be listed or watched; nullopt if they can.
   std::optional<Failure> problem() const;
   // Waits for a later generation than `known`. Fails if the view ends or `stop` is requested first.
@@ -57,7 +60,8 @@ class PrefixView {
     std::shared_ptr<const anchor::client::KeyValue> item;  // null if the key was deleted
   };
 
-  void run(const std::stop_token& stop);
+  std::expected<void, Failure> start(bool is_loaded);
+  void run(bool is_loaded, const std::stop_token& stop);
   // Applies changes until the connection ends. Returns why it has.
   std::expected<void, Failure> follow(const std::stop_token& stop);
   void apply(std::uint64_t revision, std::vector<Change> changes);

@@ -10,6 +10,9 @@
 namespace anchor::cli {
 namespace {
 
+constexpr const char* kReadAndWatchAgain =
+    "read the keys, then watch again with --rev, from the revision after the one that you read";
+
 // The position of a watch, from which it continues on a new connection. If a connection ends within
 // a revision, all events of that revision are sent again.
 class WatchPlace {
@@ -60,8 +63,13 @@ class WatchLink {
   bool begun() const { return begun_; }
   void heard() {
     begun_ = true;
+    is_denied_ = false;
     pause_ = kPauseBeforeRetry;
     if (std::exchange(lost_, false) && query_.note) query_.note("connected again");
+  }
+  void denied(const Failure& denial) {
+    if (!std::exchange(is_denied_, true) && query_.note)
+      query_.note(denial.cause + "; waiting for a valid token in its file");
   }
   void wait(std::uint64_t next) {
     if (!std::exchange(lost_, true) && query_.note) {
@@ -88,6 +96,7 @@ class WatchLink {
   const WatchQuery& query_;
   bool begun_ = false;
   bool lost_ = false;
+  bool is_denied_ = false;
   bool seeks_ = false;  // a server with current data
   std::chrono::steady_clock::time_point stays_until_;
   Duration pause_ = kPauseBeforeRetry;
@@ -102,12 +111,11 @@ WatchGoesOn take_event(const StreamEvent& event, WatchPlace& place, const WatchQ
     return true;
   }
   if (event.type == "resync") {
-    return std::unexpected(Failure{
-        .cause = "the next change was compacted: the oldest revision that can be read is " +
-                 std::to_string(number_in(data, "compacted_revision")),
-        .hint = "read the keys, then watch again with --rev, from the revision after the one "
-                "that you read",
-        .server_code = "compacted"});
+    return std::unexpected(
+        Failure{.cause = "the next change was compacted: the oldest revision that can be read is " +
+                         std::to_string(number_in(data, "compacted_revision")),
+                .hint = kReadAndWatchAgain,
+                .server_code = "compacted"});
   }
   const std::uint64_t revision = number_in(data, "mod_revision");
   WatchGoesOn goes_on = place.see(revision) ? take(event.type, data) : true;
@@ -119,8 +127,16 @@ WatchGoesOn take_event(const StreamEvent& event, WatchPlace& place, const WatchQ
 }
 
 bool is_outage(const Failure& failure) {
-  return failure.overload || failure.code == ExitCode::kNoLeader ||
-         failure.code == ExitCode::kUnreachable;
+  return failure.overload || failure.may_pass || failure.code == ExitCode::kNoLeader ||
+         (failure.code == ExitCode::kUnreachable && !failure.met_other_cluster());
+}
+
+// In the other cluster, the same revisions stand for other changes.
+Failure history_ended(const Failure& replaced) {
+  return {.cause = "the watch cannot go on: " + replaced.cause,
+          .hint = kReadAndWatchAgain,
+          .server_code = "compacted",
+          .replaced = true};
 }
 
 }  // namespace
@@ -155,10 +171,14 @@ std::expected<void, Failure> follow_changes(Client& client, const WatchQuery& qu
     if (!goes_on) return std::unexpected(goes_on.error());
     if (!*goes_on || query.stop.stop_requested() || (query.to > 0 && place.next() > query.to))
       break;
+    if (!reply && reply.error().replaced) return std::unexpected(history_ended(reply.error()));
     if (!reply && !(link.begun() && is_outage(reply.error())))
       return std::unexpected(reply.error());
-    leaves || !query.resumes ? client.prefer_next_endpoint() : link.wait(place.next());
+    if (!reply && reply.error().may_pass) link.denied(reply.error());
+    // A server whose stream has ended is stopping, frozen or cut off.
+    if (reply) client.prefer_next_endpoint();
     if (!query.resumes) break;
+    if (!leaves) link.wait(place.next());
   }
   return {};
 }

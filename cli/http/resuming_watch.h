@@ -34,7 +34,8 @@ using WatchGoesOn = std::expected<bool, Failure>;
 using TakeChange = std::function<WatchGoesOn(const std::string& type, const Json& change)>;
 
 // Passes each change to `take`, once and in order, until `take` or the stop token ends the watch.
-// Once the watch has begun, it continues on any endpoint and waits for an unavailable cluster.
+// Once the watch has begun, it continues on any endpoint and waits for an unavailable cluster. It
+// fails if another cluster has taken the place of its own.
 std::expected<void, Failure> follow_changes(Client& client, const WatchQuery& query,
                                             const TakeChange& take);
 

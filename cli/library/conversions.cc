@@ -39,6 +39,8 @@ const char* next_step(const cli::Failure& failure) {
     case cli::ExitCode::kUnknown:
       return "; read the state before repeating the request";
     case cli::ExitCode::kUnreachable:
+      if (failure.replaced) return "; read the present state";
+      if (failure.met_other_cluster()) return "; if that cluster is meant, restart the program";
       return "; check the endpoints, the TLS options, and that the servers run";
     case cli::ExitCode::kNoLeader:
       return "; try again later";
@@ -54,6 +56,11 @@ const char* next_step(const cli::Failure& failure) {
 std::unexpected<Error> error_of(const cli::Failure& failure) {
   return std::unexpected(
       Error{code_of(failure), failure.cause + next_step(failure), failure.server_code});
+}
+
+cli::Failure of_lease(cli::Failure failure) {
+  if (failure.replaced) failure.code = cli::ExitCode::kNotFound;
+  return failure;
 }
 
 std::unexpected<Error> invalid(std::string message) {

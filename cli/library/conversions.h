@@ -14,6 +14,8 @@ namespace anchor::client {
 // Conversions between the library's types and those of cli/http, and checks of arguments.
 
 std::unexpected<Error> error_of(const cli::Failure& failure);
+// Takes the failure of a request that names a lease. A lease ends with its cluster.
+cli::Failure of_lease(cli::Failure failure);
 std::unexpected<Error> invalid(std::string message);
 // Returns the error for a successful reply to a write that cannot be understood.
 std::unexpected<Error> unclear_reply();

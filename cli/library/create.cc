@@ -23,6 +23,18 @@ Result<void> resolve_file(std::string& path) {
   return {};
 }
 
+Result<void> use_token_file(std::string path, cli::Security& security) {
+  if (path.empty()) return {};
+  if (!security.token.empty()) return invalid("set token or token_file, not both");
+  if (auto resolved = resolve_file(path); !resolved) return resolved;
+  const auto token = cli::read_token_file(path);
+  if (!token) return invalid(token.error().message);
+  security.token = *token;
+  security.token_source =
+      std::make_shared<cli::TokenSource>(*token, [path] { return cli::read_token_file(path); });
+  return {};
+}
+
 }  // namespace
 
 Client::Client(std::shared_ptr<Pool> pool) : pool_(std::move(pool)) {}
@@ -48,12 +60,14 @@ Result<Client> Client::create(const Options& options) {
   }
   const auto valid =
       check_all({check_duration("timeout", options.timeout, 1ms, std::chrono::hours(24)),
-                 resolve_file(security.ca_file), resolve_file(security.certificate_file),
-                 resolve_file(security.key_file)});
+                 use_token_file(options.token_file, security), resolve_file(security.ca_file),
+                 resolve_file(security.certificate_file), resolve_file(security.key_file)});
   if (!valid) return std::unexpected(valid.error());
-  return Client(std::make_shared<Pool>(cli::ClientOptions{.endpoints = std::move(list->endpoints),
-                                                          .security = std::move(security),
-                                                          .timeout = options.timeout}));
+  return Client(
+      std::make_shared<Pool>(cli::ClientOptions{.endpoints = std::move(list->endpoints),
+                                                .security = std::move(security),
+                                                .timeout = options.timeout,
+                                                .cluster = std::make_shared<cli::OwnCluster>()}));
 }
 
 }  // namespace anchor::client

@@ -80,9 +80,9 @@ Result<Written> Client::put(std::string_view key, std::string_view value,
   if (!valid) return std::unexpected(valid.error());
   cli::PutLease lease{.ttl = options.ttl};
   if (options.lease != 0) lease.id = options.lease;
-  const auto reply =
-      cli::put_key(*pool_->borrow(), key, value, condition_of(options.if_revision), lease);
-  if (!reply) return error_of(reply.error());
+  const auto reply = cli::put_key(*pool_->borrow(pool_->cluster_of(options.lease)), key, value,
+                                  condition_of(options.if_revision), lease);
+  if (!reply) return error_of(of_lease(reply.error()));
   const auto written = cli::number_header(*reply, "Anchor-Revision");
   const auto attached = cli::number_header(*reply, "Anchor-Lease");
   if (!written || !attached) return unclear_reply();

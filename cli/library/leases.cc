@@ -26,16 +26,19 @@ bool KeepAlive::ended() const {
 
 Result<LeaseId> Client::grant_lease(Milliseconds ttl) const {
   if (const auto valid = check_ttl(ttl); !valid) return std::unexpected(valid.error());
-  const auto json = cli::ask_json(*pool_->borrow(), cli::lease_grant(ttl));
+  auto client = pool_->borrow();
+  const auto json = cli::ask_json(*client, cli::lease_grant(ttl));
   if (!json) return error_of(json.error());
   const LeaseId lease = cli::number_in(*json, "id");
   if (lease == 0) return unclear_reply();
+  pool_->note_lease(lease, client->cluster());
   return lease;
 }
 
 Result<Milliseconds> Client::renew_lease(LeaseId lease) const {
-  const auto json = cli::ask_json(*pool_->borrow(), cli::lease_renewal(lease));
-  if (!json) return error_of(json.error());
+  const auto json =
+      cli::ask_json(*pool_->borrow(pool_->cluster_of(lease)), cli::lease_renewal(lease));
+  if (!json) return error_of(of_lease(json.error()));
   const Milliseconds ttl(cli::number_in(*json, "ttl_ms"));
   if (!check_ttl(ttl)) return unclear_reply();
   return ttl;
@@ -46,14 +49,17 @@ Result<KeepAlive> Client::keep_alive(LeaseId lease) const {
   const auto ttl = renew_lease(lease);
   if (!ttl) return std::unexpected(ttl.error());
   auto keeper = std::make_unique<KeepAlive::State>(
-      pool_->options(), cli::LeaseKeeper::Options{.lease = lease, .ttl = *ttl, .persistent = true});
+      pool_->options(),
+      cli::LeaseKeeper::Options{
+          .lease = lease, .ttl = *ttl, .cluster = pool_->cluster_of(lease), .persistent = true});
   keeper->renewed(sent);
   if (const auto started = keeper->start(); !started) return error_of(started.error());
   return KeepAlive(std::move(keeper));
 }
 
 Result<Erased> Client::revoke_lease(LeaseId lease) const {
-  return erased_of(pool_->borrow()->send(cli::lease_revocation(lease)));
+  const auto reply = pool_->borrow(pool_->cluster_of(lease))->send(cli::lease_revocation(lease));
+  return reply ? erased_of(reply) : error_of(of_lease(reply.error()));
 }
 
 }  // namespace anchor::client

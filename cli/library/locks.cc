@@ -11,6 +11,7 @@ struct Lock::State {
   std::shared_ptr<Client::Pool> pool{};
   std::string name{};
   std::uint64_t token = 0;
+  raft::ClusterId cluster{};  // in any other, the token may be that of another holder
   std::unique_ptr<cli::LeaseKeeper> keeper{};
 };
 
@@ -38,7 +39,8 @@ Result<void> Lock::unlock() {
   const std::unique_ptr<State> state = std::move(state_);
   if (!state) return {};
   state->keeper.reset();
-  const auto reply = state->pool->borrow()->send(cli::lock_release(state->name, state->token));
+  auto client = state->pool->borrow(state->cluster);
+  const auto reply = client->send(cli::lock_release(state->name, state->token));
   // A lock that is not found has expired, or an earlier attempt has released it.
   if (reply || reply.error().code == cli::ExitCode::kNotFound) return {};
   return error_of(reply.error());
@@ -50,11 +52,13 @@ Result<Lock> Client::lock(std::string_view name, const LockOptions& options) con
   if (!valid) return std::unexpected(valid.error());
   const cli::LockQuery query{
       .name = std::string(name), .ttl = options.ttl, .wait = options.wait, .stop = options.stop};
-  const auto json = cli::acquire_lock(*pool_->borrow(), query);
+  auto client = pool_->borrow();
+  const auto json = cli::acquire_lock(*client, query);
   if (!json) return error_of(json.error());
-  const cli::LeaseKeeper::Options lease{.lease = cli::number_in(*json, "lease"), .ttl = query.ttl};
+  const cli::LeaseKeeper::Options lease{
+      .lease = cli::number_in(*json, "lease"), .ttl = query.ttl, .cluster = client->cluster()};
   Lock acquired(std::make_unique<Lock::State>(
-      Lock::State{pool_, query.name, cli::number_in(*json, "token"),
+      Lock::State{pool_, query.name, cli::number_in(*json, "token"), lease.cluster,
                   std::make_unique<cli::LeaseKeeper>(pool_->options(), lease)}));
   // The reply does not say when the lease began, so only a renewal tells how long it lasts.
   cli::LeaseKeeper& keeper = *acquired.state_->keeper;

@@ -85,6 +85,19 @@ bool is_set(const cli::Json& object, const char* name) {
   return object.contains(name) && object[name] == true;
 }
 
+// Returns zero if the transaction attaches no key to a lease.
+LeaseId oldest_lease_in(const Transaction& transaction) {
+  LeaseId oldest = 0;
+  for (const auto* branch : {&transaction.success, &transaction.failure}) {
+    for (const Operation& operation : *branch) {
+      const auto* put = std::get_if<Put>(&operation);
+      if (put != nullptr && put->lease != 0 && (oldest == 0 || put->lease < oldest))
+        oldest = put->lease;
+    }
+  }
+  return oldest;
+}
+
 }  // namespace
 
 Result<TransactionResult> Client::commit(const Transaction& transaction) const {
@@ -97,8 +110,9 @@ Result<TransactionResult> Client::commit(const Transaction& transaction) const {
     return invalid("the transaction has " + std::to_string(body.size()) +
                    " bytes as JSON; the maximum is " + std::to_string(most));
   }
-  const auto reply = cli::send_transaction(*pool_->borrow(), body);
-  if (!reply) return error_of(reply.error());
+  const auto reply =
+      cli::send_transaction(*pool_->borrow(pool_->cluster_of(oldest_lease_in(transaction))), body);
+  if (!reply) return error_of(of_lease(reply.error()));
   const auto json = cli::json_of(*reply);
   if (!json || !json->contains("succeeded")) return unclear_reply();
   TransactionResult done{cli::number_in(*json, "revision"), is_set(*json, "succeeded")};

@@ -25,19 +25,25 @@ Result<void> Client::watch(std::string_view key, const WatchOptions& options,
                            const std::function<bool(const Change&)>& take) const {
   if (auto valid = check_key(key, options.prefix); !valid) return valid;
   if (!take) return invalid("a watch needs a function that takes the changes");
-  auto client = pool_->borrow();
+  // A given revision is one of the cluster that the program uses now.
+  const cli::OwnCluster& own = *pool_->options().cluster;
+  auto client = pool_->borrow(options.from ? own.current() : raft::ClusterId());
   cli::WatchQuery query{.key = std::string(key),
                         .prefix = options.prefix,
                         .previous = options.previous,
                         .stop = options.stop};
-  if (options.from) {
-    query.from = *options.from;
-  } else {
+  query.from = options.from.value_or(0);
+  if (!options.from || own.has_followed()) {
     const auto now =
         cli::ask_json(*client, {.target = cli::revision_target().text(), .stop = options.stop});
     if (options.stop.stop_requested()) return {};
     if (!now) return error_of(now.error());
-    query.from = cli::number_in(*now, "revision") + 1;
+    const Revision next = cli::number_in(*now, "revision") + 1;
+    if (query.from > next) {
+      return error_of({.cause = "the cluster has changed, and has not reached that revision",
+                       .server_code = "compacted"});
+    }
+    query.from = options.from.value_or(next);
   }
   std::exception_ptr thrown;  // must not pass through libcurl
   const auto deliver = [&](const std::string& type, const cli::Json& json) -> cli::WatchGoesOn {

@@ -1,7 +1,6 @@
 #include "cli/process/child_process.h"
 
 #include <fcntl.h>
-#include <spawn.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
@@ -9,10 +8,12 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <csignal>
 #include <string_view>
 
+#include "cli/process/signal_queue.h"
 #include "core/base/assert.h"
 #include "io/storage/file.h"
 
@@ -58,45 +59,62 @@ Result<Descriptor> input_file(const std::string& bytes) {
   return file;
 }
 
-}  // namespace
-
-Result<ChildProcess> ChildProcess::start(const ChildOptions& options) {
-  ANCHOR_ASSERT(!options.command.empty());
-  std::vector<std::string> words = options.command;
-  std::vector<std::string> environment = environment_of(options);
-  posix_spawn_file_actions_t files;
-  posix_spawnattr_t attributes;
-  posix_spawn_file_actions_init(&files);
-  posix_spawnattr_init(&attributes);
-  std::optional<Descriptor> input;
-  if (options.input) {
-    auto file = input_file(*options.input);
-    if (!file) return std::unexpected(file.error());
-    input.emplace(*std::move(file));
-    posix_spawn_file_actions_adddup2(&files, input->number(), STDIN_FILENO);
-  }
-  if (options.no_input) {
-    posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_WRONLY, 0);
-  }
+// Sets the streams and the signals of a new child. `input` is negative to keep standard input.
+void prepare_child(const ChildOptions& options, int input, pid_t parent) {
+  if (options.no_input) input = ::open("/dev/null", O_WRONLY | O_CLOEXEC);
+  if (input >= 0) ::dup2(input, STDIN_FILENO);
   if (options.output) {
-    posix_spawn_file_actions_adddup2(&files, *options.output, STDOUT_FILENO);
-    posix_spawn_file_actions_adddup2(&files, *options.output, STDERR_FILENO);
+    ::dup2(*options.output, STDOUT_FILENO);
+    ::dup2(*options.output, STDERR_FILENO);
   }
-  // Signals that this process has blocked must not be blocked in the child.
-  sigset_t none;
-  sigemptyset(&none);
-  posix_spawnattr_setsigmask(&attributes, &none);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
-  pid_t pid = 0;
-  const int error = posix_spawnp(&pid, words[0].c_str(), &files, &attributes,
-                                 pointers_to(words).data(), pointers_to(environment).data());
-  posix_spawnattr_destroy(&attributes);
-  posix_spawn_file_actions_destroy(&files);
-  if (error != 0) return std::unexpected(io::system_error("cannot run '" + words[0] + "'", error));
-  return ChildProcess(pid);
+  if (options.is_wrapped) {
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (::getppid() != parent) ::_exit(1);
+    restore_signals_of_start();
+  } else {
+    const sigset_t none = signal_set({});
+    ::sigprocmask(SIG_SETMASK, &none, nullptr);
+  }
 }
 
-// Uses fork(), because posix_spawn() cannot ask for a signal at the parent's end.
+}  // namespace
+
+// Does not use posix_spawn(), which can neither make a child ignore a signal nor end it with its
+// parent. _Fork() suffices, because the child only makes system calls.
+Result<ChildProcess> ChildProcess::start(const ChildOptions& options) {
+  ANCHOR_ASSERT(!options.command.empty());
+  std::vector<std::string> command = options.command;
+  std::vector<std::string> variables = environment_of(options);
+  const std::vector<char*> words = pointers_to(command);
+  const std::vector<char*> environment = pointers_to(variables);
+  const auto failed = [&](int error) {
+    return std::unexpected(io::system_error("cannot run '" + command[0] + "'", error));
+  };
+  const auto input = options.input ? input_file(*options.input) : Descriptor(-1);
+  if (!input) return std::unexpected(input.error());
+  // The child writes to this pipe why it cannot run the program.
+  std::array<int, 2> pipe{};
+  if (::pipe2(pipe.data(), O_CLOEXEC) != 0) return failed(errno);
+  const Descriptor errors(pipe[0]);
+  const pid_t parent = ::getpid();
+  const pid_t pid = ::_Fork();
+  if (pid == 0) {
+    prepare_child(options, input->number(), parent);
+    ::execvpe(words.front(), words.data(), environment.data());
+    const int error = errno;
+    static_cast<void>(!::write(pipe[1], &error, sizeof(error)));
+    ::_exit(127);
+  }
+  int error = pid < 0 ? errno : 0;
+  ::close(pipe[1]);
+  if (pid < 0) return failed(error);
+  ChildProcess child(pid);
+  while (::read(errors.number(), &error, sizeof(error)) < 0) ANCHOR_ASSERT(errno == EINTR);
+  if (error == 0) return child;
+  child.wait();
+  return failed(error);
+}
+
 Result<ChildProcess> ChildProcess::start_bound(std::vector<std::string> command, int output) {
   ANCHOR_ASSERT(!command.empty());
   const std::vector<char*> words = pointers_to(command);

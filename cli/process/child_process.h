@@ -27,6 +27,9 @@ struct ChildOptions {
   bool no_input = false;
   // A descriptor for the child's standard output and standard error; nullopt to inherit both.
   std::optional<int> output{};
+  // The child blocks and ignores the signals with which this program was started, as if it had been
+  // started in its place. The kernel kills it when the calling thread ends.
+  bool is_wrapped = false;
 };
 
 struct ChildEnd {

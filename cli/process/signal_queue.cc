@@ -8,6 +8,30 @@
 #include "core/base/assert.h"
 
 namespace anchor::cli {
+namespace {
+
+bool is_ignored(int signal) {
+  struct sigaction action{};
+  ::sigaction(signal, nullptr, &action);
+  return action.sa_handler == SIG_IGN;
+}
+
+struct SignalState {
+  SignalState() noexcept {
+    ::pthread_sigmask(SIG_BLOCK, nullptr, &blocked);
+    sigemptyset(&ignored);
+    for (int number = 1; number < NSIG; ++number) {
+      if (is_ignored(number)) sigaddset(&ignored, number);
+    }
+  }
+
+  sigset_t blocked{};
+  sigset_t ignored{};
+};
+// Read before main(), which changes how some signals are handled.
+const SignalState kSignalsAtStart;
+
+}  // namespace
 
 sigset_t signal_set(std::span<const int> numbers) {
   sigset_t signals;
@@ -16,17 +40,25 @@ sigset_t signal_set(std::span<const int> numbers) {
   return signals;
 }
 
-sigset_t forwarded_signals() {
+sigset_t all_signals() {
   sigset_t signals;
   sigfillset(&signals);
-  for (const int number : {SIGCHLD, SIGTTIN, SIGTTOU}) sigdelset(&signals, number);
   return signals;
 }
 
-bool is_ignored(int signal) {
-  struct sigaction action{};
-  ::sigaction(signal, nullptr, &action);
-  return action.sa_handler == SIG_IGN;
+void let_pending_act(const sigset_t& signals) {
+  ::pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
+  ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+}
+
+bool was_ignored_at_start(int signal) {
+  return sigismember(&kSignalsAtStart.ignored, signal) == 1;
+}
+
+void restore_signals_of_start() {
+  for (int number = 1; number < NSIG; ++number)
+    std::signal(number, was_ignored_at_start(number) ? SIG_IGN : SIG_DFL);
+  ::sigprocmask(SIG_SETMASK, &kSignalsAtStart.blocked, nullptr);
 }
 
 bool asks_to_end(int signal) {
@@ -45,7 +77,7 @@ SignalQueue::SignalQueue(sigset_t signals, bool loses_none)
     if (!loses_none && is_ignored(number)) sigdelset(&signals_, number);
   }
   pthread_sigmask(SIG_BLOCK, &signals_, &before_);
-  descriptor_ = Descriptor(::signalfd(-1, &signals_, SFD_CLOEXEC));
+  descriptor_ = Descriptor(::signalfd(-1, &signals_, SFD_CLOEXEC | SFD_NONBLOCK));
   ANCHOR_ASSERT(descriptor_.number() >= 0);
 }
 
@@ -59,15 +91,15 @@ SignalQueue::~SignalQueue() {
 
 signalfd_siginfo SignalQueue::next() const {
   signalfd_siginfo info{};
-  const auto size = ::read(descriptor_.number(), &info, sizeof(info));
-  ANCHOR_ASSERT(size == sizeof(info));
+  pollfd event{.fd = descriptor(), .events = POLLIN, .revents = 0};
+  while (::read(descriptor(), &info, sizeof(info)) != sizeof(info)) ::poll(&event, 1, -1);
   return info;
 }
 
 std::optional<int> SignalQueue::try_next() const {
-  pollfd event{.fd = descriptor(), .events = POLLIN, .revents = 0};
-  if (::poll(&event, 1, 0) <= 0) return std::nullopt;
-  return static_cast<int>(next().ssi_signo);
+  signalfd_siginfo info{};
+  if (::read(descriptor(), &info, sizeof(info)) != sizeof(info)) return std::nullopt;
+  return static_cast<int>(info.ssi_signo);
 }
 
 std::optional<int> SignalQueue::ending_signal() const {
@@ -75,6 +107,13 @@ std::optional<int> SignalQueue::ending_signal() const {
     if (ends_by_default(*number)) return number;
   }
   return std::nullopt;
+}
+
+std::vector<signalfd_siginfo> SignalQueue::take() const {
+  std::vector<signalfd_siginfo> signals;
+  signalfd_siginfo info{};
+  while (::read(descriptor(), &info, sizeof(info)) == sizeof(info)) signals.push_back(info);
+  return signals;
 }
 
 }  // namespace anchor::cli

@@ -6,6 +6,7 @@
 #include <csignal>
 #include <optional>
 #include <span>
+#include <vector>
 
 #include "cli/process/child_process.h"
 
@@ -14,13 +15,15 @@ namespace anchor::cli {
 // The signals that users and supervisors send to end a program.
 inline constexpr std::array kEndingSignals{SIGINT, SIGTERM, SIGHUP, SIGQUIT};
 sigset_t signal_set(std::span<const int> numbers);
+sigset_t all_signals();
+// Lets those of these blocked signals that are pending have their effect.
+void let_pending_act(const sigset_t& signals);
 
-// Returns all signals that a program can handle, except those about its own children and those that
-// stop a background process at a terminal.
-sigset_t forwarded_signals();
-
-// Returns whether this process ignores the signal, for example SIGHUP under nohup.
-bool is_ignored(int signal);
+// Returns whether this program was started to ignore the signal, for example SIGHUP under nohup.
+bool was_ignored_at_start(int signal);
+// Blocks and ignores exactly the signals with which this program was started. May be called between
+// fork() and exec().
+void restore_signals_of_start();
 
 // Returns whether the signal tells a command to end. SIGHUP tells many to reload their
 // configuration instead.
@@ -49,6 +52,8 @@ class SignalQueue {
   // Returns the next queued signal that ends a program by default, and drops those before it.
   // Returns nullopt if there is none.
   std::optional<int> ending_signal() const;
+  // Returns all queued signals.
+  std::vector<signalfd_siginfo> take() const;
 
  private:
   sigset_t signals_{};

@@ -182,10 +182,7 @@ void add_to_evidence(std::vector<RecordOrMissing> outcomes, Evidence& evidence) 
 }
 
 Failure without_records(const Evidence& evidence, ExitCode code, const char* hint) {
-  std::string causes;
-  for (const MissingRecord& missing : evidence.missing)
-    causes += (causes.empty() ? "" : "; ") + missing_record_text(missing);
-  return {code, causes, hint};
+  return {code, missing_records_text(evidence), hint};
 }
 
 // Requires: the records ascend by member.

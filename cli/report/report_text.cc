@@ -36,14 +36,21 @@ std::string report_heading(const Evidence& evidence, std::size_t incidents) {
          members + "\n";
 }
 
-}  // namespace
-
 std::string missing_record_text(const MissingRecord& missing) {
   constexpr std::array kByWhy{" was not reached", " keeps no record",
                               " denied access to its record", " has no readable record"};
   return (missing.member.empty() ? "a server" : missing.member) +
          kByWhy.at(std::to_underlying(missing.why)) +
          (missing.cause.empty() ? "" : ": " + missing.cause);
+}
+
+}  // namespace
+
+std::string missing_records_text(const Evidence& evidence) {
+  std::string text;
+  for (const MissingRecord& missing : evidence.missing)
+    text += (text.empty() ? "" : "; ") + missing_record_text(missing);
+  return text;
 }
 
 incidents::Findings findings_in(const Evidence& evidence) {

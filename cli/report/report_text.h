@@ -7,8 +7,8 @@
 
 namespace anchor::cli {
 
-// Returns "n3 was not reached: ...", for example.
-std::string missing_record_text(const MissingRecord& missing);
+// Returns "n2 keeps no record: ...; n3 was not reached: ...", for example.
+std::string missing_records_text(const Evidence& evidence);
 
 // Returns the incidents, with notes on the sources before those of the rules.
 incidents::Findings findings_in(const Evidence& evidence);

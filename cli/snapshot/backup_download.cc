@@ -12,14 +12,13 @@
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
 #include "core/base/text.h"
-#include "io/monitor/answers.h"
 #include "io/monitor/format.h"
 
 namespace anchor::cli {
 namespace {
 
-// Before a server sends a snapshot, it reads the whole snapshot.
-constexpr Duration kLongestPreparation = std::chrono::minutes(10);
+// A server waits this long for a quorum before it sends the data that it has.
+constexpr Duration kWaitForQuorum = 4s;
 
 // An endpoint whose data may lack acknowledged writes.
 struct OldCopy {
@@ -27,21 +26,24 @@ struct OldCopy {
   std::uint64_t applied_index = 0;
   std::optional<std::uint64_t> age_ms{};
 
-  std::string warning() const {
-    return endpoint +
-           " could not confirm its data with a quorum, so this backup may lack acknowledged "
-           "writes: " +
-           (age_ms ? "those of the last " +
-                         monitor::span_of_time(std::chrono::milliseconds(*age_ms) + 1s)
-                   : "the server has had no leader since its start, so the age of its data is "
-                     "unknown");
+  Failure lack() const {
+    return {ExitCode::kNoLeader,
+            endpoint +
+                " could not confirm its data with a quorum, so its snapshot may lack acknowledged "
+                "writes: " +
+                (age_ms ? "those of the last " +
+                              monitor::span_of_time(std::chrono::milliseconds(*age_ms) + 1s)
+                        : "the server has had no leader since its start, so the age of its data is "
+                          "unknown"),
+            "nothing was saved; name more servers with --endpoints, or save to another file than "
+            "your last backup"};
   }
 };
 
 class BackupDownload {
  public:
-  BackupDownload(Sink& sink, const Context& context, std::stop_token stop)
-      : sink_(sink), context_(context), stop_(std::move(stop)) {}
+  BackupDownload(Sink& sink, const Allowance& stale, const Context& context, std::stop_token stop)
+      : sink_(sink), stale_(stale), context_(context), stop_(std::move(stop)) {}
 
   std::expected<storage::SnapshotSummary, Failure> save() {
     std::vector<std::string> doubtful = context_.options.endpoints;
@@ -57,8 +59,11 @@ class BackupDownload {
     if (over_) return *result_;
     for (const OldCopy& copy : old_copies(doubtful)) {
       if (over_) break;
-      take(save_from(copy.endpoint));
-      if (*result_) print_warning(copy.warning(), context_);
+      if (auto accepted = stale_.accept(copy.lack(), context_); !accepted) {
+        take(std::unexpected(accepted.error()));
+        break;
+      }
+      take(save_from(copy.endpoint, kWaitForQuorum));
     }
     return *result_;
   }
@@ -69,29 +74,12 @@ class BackupDownload {
   bool try_if_current(const std::string& endpoint) {
     const auto read = ask(endpoint, revision_target().text());
     // A server may wait for a leader for longer than the timeout.
-    const bool doubtful =
-        read ? read->status == 503 : read.error().maybe_sent && ask(endpoint, "/livez");
-    if ((doubtful || !cluster_id_.empty()) && is_foreign(endpoint)) return true;
+    const bool doubtful = read ? read->status >= 500 || read->status == 429
+                               : read.error().maybe_sent && ask(endpoint, "/livez");
     if (doubtful) return false;
-    // The timeout for the snapshot itself is long, so a silent server is not asked for it.
     take(read ? save_from(endpoint)
               : std::unexpected(unreachable(endpoint + ": " + read.error().cause,
                                             read.error().tls_hint, read.error().unresolved)));
-    return true;
-  }
-
-  // The first server with data determines which cluster is meant. Warns of a server of another.
-  bool is_foreign(const std::string& endpoint) {
-    const auto members =
-        monitor::parse_members(ask(endpoint, "/members").value_or(HttpReplyIn()).body);
-    if (!members || members->cluster_id.empty() || monitor::is_no_cluster(members->cluster_id))
-      return false;
-    if (cluster_id_.empty()) cluster_id_ = members->cluster_id;
-    if (cluster_id_ == members->cluster_id) return false;
-    print_warning(
-        endpoint +
-            " is not saved, because it belongs to another cluster than the endpoints before it",
-        context_);
     return true;
   }
 
@@ -123,18 +111,19 @@ class BackupDownload {
     result_ = std::move(next);
   }
 
-  std::expected<storage::SnapshotSummary, Failure> save_from(const std::string& endpoint);
+  std::expected<storage::SnapshotSummary, Failure> save_from(const std::string& endpoint,
+                                                             Duration wait = {});
 
   Sink& sink_;
+  const Allowance& stale_;
   const Context& context_;
   const std::stop_token stop_;
   std::optional<std::expected<storage::SnapshotSummary, Failure>> result_;
   bool over_ = false;
-  std::string cluster_id_;  // empty until a server was passed over
 };
 
 std::expected<storage::SnapshotSummary, Failure> BackupDownload::save_from(
-    const std::string& endpoint) {
+    const std::string& endpoint, Duration wait) {
   ProgressBar bar(context_);
   storage::SnapshotScan scan;
   std::optional<Failure> failed;
@@ -160,9 +149,11 @@ std::expected<storage::SnapshotSummary, Failure> BackupDownload::save_from(
           },
       .expect_bytes = [&](std::uint64_t bytes) { all_bytes = bytes; },
       .stop = stop_};
-  const auto reply = reply_or_failure(judge(
-      endpoint, request,
-      context_.client.ask(endpoint, request, {context_.options.timeout, kLongestPreparation})));
+  // Before a server sends a snapshot, it reads the whole snapshot.
+  HttpTimeouts timeouts = context_.client.for_long_work(endpoint, stop_);
+  timeouts.whole += wait;
+  const auto reply =
+      reply_or_failure(judge(endpoint, request, context_.client.ask(endpoint, request, timeouts)));
   if (failed) return std::unexpected(*failed);
   if (!reply) return std::unexpected(reply.error());
   const auto summary = scan.finish();
@@ -175,9 +166,10 @@ std::expected<storage::SnapshotSummary, Failure> BackupDownload::save_from(
 
 }  // namespace
 
-std::expected<storage::SnapshotSummary, Failure> download_backup(Sink& sink, const Context& context,
+std::expected<storage::SnapshotSummary, Failure> download_backup(Sink& sink, const Allowance& stale,
+                                                                 const Context& context,
                                                                  const std::stop_token& stop) {
-  return BackupDownload(sink, context, stop).save();
+  return BackupDownload(sink, stale, context, stop).save();
 }
 
 }  // namespace anchor::cli

@@ -4,6 +4,7 @@
 #include <stop_token>
 #include <string>
 
+#include "cli/command/allowance.h"
 #include "cli/command/output.h"
 #include "cli/files/sink.h"
 #include "core/storage/snapshot_codec.h"
@@ -16,8 +17,9 @@ inline std::string known_level_header() {
 }
 
 // Writes and verifies the snapshot of the first endpoint that has every write acknowledged before
-// this call. If none has within the timeout, takes the newest data, and prints a warning.
-std::expected<storage::SnapshotSummary, Failure> download_backup(Sink& sink, const Context& context,
+// this call. If none has within the timeout, takes the newest data if `stale` allows that.
+std::expected<storage::SnapshotSummary, Failure> download_backup(Sink& sink, const Allowance& stale,
+                                                                 const Context& context,
                                                                  const std::stop_token& stop = {});
 
 }  // namespace anchor::cli

@@ -74,8 +74,9 @@ Result<void> NewCluster::check() const {
   return {};
 }
 
-std::expected<Json, Failure> NewCluster::write(
-    kv::Store store, const std::optional<Predecessor>& predecessor) const {
+std::expected<Json, Failure> NewCluster::write(kv::Store store,
+                                               const std::optional<Predecessor>& predecessor,
+                                               const Approve& approve) const {
   raft::Member first = member;
   if (auto address = io::parse_host_port(first.address); address && first.http_address.empty()) {
     address->port += kHttpPortDistance;
@@ -107,6 +108,7 @@ std::expected<Json, Failure> NewCluster::write(
         Result<void> written = io::write_data_directory(path, id, first, std::move(store));
         if (written && predecessor) written = note_old_members(path, *predecessor);
         if (!written) return std::unexpected(unwritable(written.error()));
+        if (approve) return approve();
         return {};
       });
   if (!created) return std::unexpected(created.error());

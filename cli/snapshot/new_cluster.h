@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -34,8 +35,11 @@ struct NewCluster {
   Result<void> check() const;
 
   // Writes the directory. Returns a description, with the command that starts the server.
+  // `approve` is called when the store has been freed. If it fails, nothing is left.
+  using Approve = std::function<std::expected<void, Failure>()>;
   std::expected<nlohmann::ordered_json, Failure> write(
-      kv::Store store, const std::optional<Predecessor>& predecessor) const;
+      kv::Store store, const std::optional<Predecessor>& predecessor,
+      const Approve& approve = {}) const;
 };
 
 // Prints the result of NewCluster::write(), and what to do next.

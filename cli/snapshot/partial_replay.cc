@@ -52,6 +52,7 @@ Result<ReplayedDirectory> replay_directory(const std::string& path,
   if (const auto successor = io::read_successor(path)) {
     data.damage.push_back("it was moved away while its server ran, and lacks the later writes" +
                           (successor->empty() ? "" : " in " + *successor));
+    if (data.gap.empty()) data.gap = data.damage.back();
   }
   if (!stop.before) return data;
   if (*stop.before <= data.snapshot_index) {

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <utility>
 
 #include "cli/http/answer.h"
 #include "cli/top/layout.h"
+#include "core/base/text.h"
 #include "io/monitor/answers.h"
 #include "io/monitor/format.h"
 
@@ -14,6 +16,8 @@ namespace {
 
 // A node that does not answer within this time is shown as down.
 constexpr Duration kPatience = 2s;
+// A snapshot of much data takes long.
+constexpr Duration kLongestTask = 600s;
 
 // Returns whether the displayed keys may be outdated.
 bool keys_have_changed(const Model& model) {
@@ -33,9 +37,13 @@ bool shows_keys(const Model& model) {
 
 }  // namespace
 
-Poller::Poller(const GlobalOptions& options, Model& model)
+Poller::Poller(const GlobalOptions& options, Model& model, bool reads_values)
     : model_(model),
+      given_(options.endpoints),
+      security_(options.security),
       timeouts_{std::min(options.timeout, kPatience), std::min(options.timeout, kPatience)},
+      task_timeout_(options.default_timeout ? kLongestTask : options.timeout),
+      reads_values_(reads_values),
       exchanges_(options.security) {}
 
 std::optional<Failure> Poller::denial() const {
@@ -69,7 +77,9 @@ void Poller::ask_new_nodes() {
     if (!node.endpoint.empty() && !turns_.contains(node.endpoint)) fresh.push_back(node.endpoint);
   }
   for (const std::string& endpoint : fresh) begin(endpoint);
-  look_at_keys();
+  // Asking a frozen server for the same page again would keep the poller from ever settling.
+  const bool answers = std::ranges::any_of(model_.cluster.nodes(), &Node::answers);
+  if (answers || page_.target != model_.browser.page_target()) look_at_keys();
 }
 
 bool Poller::is_due(const Turn& turn, const std::string& target) const {
@@ -94,35 +104,52 @@ Duration Poller::until_next() const {
 
 void Poller::post(const std::string& endpoint, const std::string& target,
                   HttpExchanges::Answered done) {
-  // A snapshot of much data takes long.
-  constexpr Duration kLong = 600s;
-  exchanges_.start(endpoint, {.method = io::HttpMethod::kPost, .target = target},
-                   {timeouts_.connect, kLong}, std::move(done));
+  send(endpoint, {.method = io::HttpMethod::kPost, .target = target},
+       {timeouts_.connect, task_timeout_}, std::move(done));
 }
 
 // Sends the queries to a node one after another. So one connection is enough, and a node that is
 // down gets only one query.
 void Poller::begin(const std::string& endpoint) {
   turns_[endpoint] = {"/status", present_moment().now, true};
+  probe_cluster(exchanges_, endpoint, timeouts_,
+                std::bind_front(&Poller::take_cluster, this, endpoint));
+}
+
+void Poller::take_cluster(const std::string& endpoint, const ShownCluster& shown) {
+  shown_[endpoint] = shown.value_or(raft::ClusterId());
+  if (!shown) return take_failure(endpoint, shown.error());
+  if (cluster_ == raft::ClusterId() && std::ranges::count(given_, endpoint) > 0) cluster_ = *shown;
   ask_status(endpoint);
+  if (page_.target.empty()) look_at_keys();
+}
+
+void Poller::take_failure(const std::string& endpoint, const NoReply& problem) {
+  if (problem.other_cluster == raft::ClusterId()) {
+    model_.cluster.take_failure(endpoint, problem.cause, present_moment());
+  } else {
+    model_.cluster.take_foreign(endpoint, hex16(problem.other_cluster.value()), present_moment());
+  }
+  end(endpoint);
 }
 
 void Poller::ask_status(const std::string& endpoint) {
-  get(endpoint, "/status", [this, endpoint](const HttpExchanges::Answer& answer) {
-    const Moment moment = present_moment();
-    auto status = answer && answer->status == 200 ? parse_status(answer->body) : std::nullopt;
-    if (status) {
-      denial_.reset();
-      model_.cluster.take(endpoint, std::move(*status), moment);
-      ask_readiness(endpoint);
-      return;
-    }
-    if (auto denial = answer ? denial_in(endpoint, *answer) : std::nullopt)
-      denial_ = std::move(denial);
-    const std::string problem = answer ? status_problem(*answer) : answer.error().cause;
-    model_.cluster.take_failure(endpoint, problem, moment);
-    end(endpoint);
-  });
+  get(endpoint, "/status",
+      [this, endpoint, token = security_.current_token()](const HttpExchanges::Answer& answer) {
+        if (!answer) return take_failure(endpoint, answer.error());
+        auto status = answer->status == 200 ? parse_status(answer->body) : std::nullopt;
+        if (status) {
+          denial_.reset();
+          model_.cluster.take(endpoint, std::move(*status), present_moment());
+          ask_readiness(endpoint);
+          return;
+        }
+        if (auto denial = denial_in(endpoint, *answer)) {
+          if (security_.replace_token(token)) return ask_status(endpoint);
+          denial_ = std::move(denial);
+        }
+        take_failure(endpoint, {.cause = status_problem(*answer)});
+      });
 }
 
 void Poller::ask_readiness(const std::string& endpoint) {
@@ -182,10 +209,11 @@ void Poller::look_at_clients() {
 void Poller::look_at_keys() {
   // Each denied request would add a line to the server's log.
   if (!shows_keys(model_) || model_.browser.denied()) return;
+  if (!shown_.contains(command_endpoint(model_.cluster))) return;
   const std::string page = model_.browser.page_target();
   if (is_due(page_, page) && (page != page_.target || keys_have_changed(model_))) ask_page();
   const auto value = model_.browser.value_target();
-  if (value && is_due(value_, *value)) ask_value();
+  if (reads_values_ && value && is_due(value_, *value)) ask_value();
 }
 
 void Poller::ask_page() {
@@ -218,8 +246,21 @@ void Poller::ask_value() {
 
 void Poller::get(const std::string& endpoint, const std::string& target,
                  HttpExchanges::Answered answered) {
-  exchanges_.start(endpoint, {.target = target, .headers = {"Accept: application/json"}}, timeouts_,
-                   std::move(answered));
+  send(endpoint, {.target = target, .headers = {"Accept: application/json"}}, timeouts_,
+       std::move(answered));
+}
+
+void Poller::send(const std::string& endpoint, HttpRequestOut request, const HttpTimeouts& timeouts,
+                  HttpExchanges::Answered answered) {
+  const Addressee server{.own = cluster_,
+                         .shown = shown_[endpoint],
+                         .is_given = std::ranges::count(given_, endpoint) > 0};
+  auto addressed = server.address(std::move(request));
+  if (!addressed) return answered(std::unexpected(addressed.error()));
+  exchanges_.start(endpoint, *std::move(addressed), timeouts,
+                   [server, answered = std::move(answered)](HttpExchanges::Answer answer) {
+                     answered(server.vet(std::move(answer)));
+                   });
 }
 
 }  // namespace anchor::cli::top

@@ -9,6 +9,7 @@
 
 #include "cli/command/context.h"
 #include "cli/command/output.h"
+#include "cli/http/cluster_probe.h"
 #include "cli/http/http_exchange.h"
 #include "cli/top/top_model.h"
 
@@ -19,7 +20,7 @@ namespace anchor::cli::top {
 class Poller {
  public:
   // The model must outlive the poller.
-  Poller(const GlobalOptions& options, Model& model);
+  Poller(const GlobalOptions& options, Model& model, bool reads_values);
 
   // Starts to query nodes whose last query was at least an interval ago, and the visible keys.
   void ask();
@@ -50,6 +51,8 @@ class Poller {
 
   bool is_due(const Turn& turn, const std::string& target) const;
   void begin(const std::string& endpoint);
+  void take_cluster(const std::string& endpoint, const ShownCluster& shown);
+  void take_failure(const std::string& endpoint, const NoReply& problem);
   void ask_status(const std::string& endpoint);
   void ask_readiness(const std::string& endpoint);
   void ask_members(const std::string& endpoint);
@@ -61,11 +64,19 @@ class Poller {
   void ask_value();
   void get(const std::string& endpoint, const std::string& target,
            HttpExchanges::Answered answered);
+  void send(const std::string& endpoint, HttpRequestOut request, const HttpTimeouts& timeouts,
+            HttpExchanges::Answered answered);
 
   Model& model_;
+  const std::vector<std::string> given_;
+  const Security security_;
   HttpTimeouts timeouts_;
-  std::map<std::string, Turn> turns_;  // by endpoint
-  std::optional<Failure> denial_{};    // the latest one since a node has shown its status
+  const Duration task_timeout_;
+  const bool reads_values_;
+  raft::ClusterId cluster_;                       // the first that a given endpoint has shown
+  std::map<std::string, raft::ClusterId> shown_;  // by endpoint, at the start of its last turn
+  std::map<std::string, Turn> turns_;             // by endpoint
+  std::optional<Failure> denial_{};  // the latest one since a node has shown its status
   Turn page_{};
   Turn value_{};
   Turn clients_{};

@@ -66,7 +66,8 @@ void pause(Poller& poller, Duration time) {
 }  // namespace
 
 ExitCode print_once(Model& model, Caps caps, const Context& context) {
-  Poller poller(context.options, model);
+  // A pipe may lead into a log.
+  Poller poller(context.options, model, /*reads_values=*/context.console.out_is_terminal);
   poll_once(poller, model);
   if (const auto denial = poller.denial()) return report(*denial, context);
   if (any_answers(model)) {
@@ -85,7 +86,7 @@ ExitCode print_once(Model& model, Caps caps, const Context& context) {
 
 ExitCode print_lines(Model& model, const Context& context) {
   std::ostream& out = context.console.out;
-  Poller poller(context.options, model);
+  Poller poller(context.options, model, /*reads_values=*/false);
   while (out) {
     const Instant began = present_moment().now;
     poll_once(poller, model);
@@ -98,7 +99,7 @@ ExitCode print_lines(Model& model, const Context& context) {
     out.flush();
     pause(poller, model.view.interval - (present_moment().now - began));
   }
-  return ExitCode::kFailed;
+  return report(output_failed(), context);
 }
 
 Json to_json(const Model& model) {

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/command/child_environment.h"
 #include "cli/command/connection_options.h"
 #include "cli/process/child_process.h"
 #include "cli/process/signal_queue.h"
@@ -99,7 +100,7 @@ class Screen {
       : model_(model),
         terminal_(terminal),
         variables_(child_variables(options)),
-        poller_(options, model) {
+        poller_(options, model, /*reads_values=*/true) {
     // The death of the parent process ends the program as a hangup does.
     ::prctl(PR_SET_PDEATHSIG, SIGHUP);
   }

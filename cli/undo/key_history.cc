@@ -30,7 +30,7 @@ Failure after_newest(std::uint64_t revision) {
 void note_compacted(const Selection& selection, const std::optional<Version>& first,
                     const Context& context) {
   constexpr const char* kHint = "a backup reaches further back: add --from URL";
-  if (!selection.prefix && first && first->number > 1) {
+  if (selection.is_one_key() && first && first->number > 1) {
     return print_note(first->number == 2
                           ? "1 older version of the key is gone: it was compacted"
                           : grouped(first->number - 1) +
@@ -66,13 +66,12 @@ class BackupHistory {
     Result<void> advanced = replay->advance(from);
     if (advanced) {
       const kv::ItemRef first =
-          selection_.prefix ? kv::ItemRef() : replay->store().find(selection_.key);
+          selection_.is_one_key() ? replay->store().find(selection_.key) : kv::ItemRef();
       if (first && first->mod_revision() > shown_) take_({Version::of(*first)});
       advanced = replay->advance(period_.to, &observer);
     }
-    if (from.time_ms || period_.to.time_ms) source_.warn_of_clocks(*replay);
     shown_ = replay->store().revision();
-    if (advanced) return {};
+    if (advanced) return source_.check_replay(*replay, from.time_ms || period_.to.time_ms);
     return std::unexpected(backup::backup_failure(advanced.error()));
   }
 
@@ -83,7 +82,7 @@ class BackupHistory {
                ? Version::of(*change.after)
                : Version{.key = std::string(change.key()), .revision = change.revision.value()},
            !change.after, time, author,
-           change.before ? std::optional(change.before->copy_of_value()) : std::nullopt});
+           change.before ? std::optional(Version::of(*change.before)) : std::nullopt});
     return {};
   }
 
@@ -116,7 +115,7 @@ std::expected<void, Failure> history_in_cluster(const Selection& selection, cons
                                                 bool wants_replaced, const Context& context,
                                                 const TakeEntry& take) {
   // Finds the last revision, or checks that it exists.
-  auto last = keys_in_cluster(context.client, {selection.key, false}, period.to.revision);
+  auto last = keys_in_cluster(context.client, {selection.key, Reach::kKey}, period.to.revision);
   if (!last) return std::unexpected(last.error());
   if (period.from && period.from->revision > last->revision)
     return std::unexpected(after_newest(last->revision));
@@ -129,23 +128,23 @@ std::expected<void, Failure> history_in_cluster(const Selection& selection, cons
     auto entry = entry_of_event(type, change);
     if (!entry) return std::unexpected(entry.error());
     if (const auto before = Version::of(change.value("prev", Json()))) {
-      if (!selection.prefix && !first) show({*before});
-      entry->replaced = before->value;
+      if (selection.is_one_key() && !first) show({*before});
+      entry->replaced = *before;
     }
     show(*entry);
     return true;
   };
   auto followed = follow_changes(context.client,
                                  {.key = selection.key,
-                                  .prefix = selection.prefix,
-                                  .previous = wants_replaced || !selection.prefix,
+                                  .prefix = !selection.is_one_key(),
+                                  .previous = wants_replaced || selection.is_one_key(),
                                   .from = period.from ? period.from->revision.value_or(0) + 1 : 0,
                                   .to = last->revision},
                                  take_event);
   if (!followed && followed.error().server_code == "compacted")
     followed.error().hint = "give a later revision with --rev, or read a backup with --from URL";
   if (!followed) return followed;
-  if (!selection.prefix && !first) {
+  if (selection.is_one_key() && !first) {
     const auto unchanged = last->next();
     if (!unchanged) return std::unexpected(unchanged.error());
     if (*unchanged) show({**unchanged});
@@ -158,13 +157,14 @@ std::expected<void, Failure> history_in_cluster(const Selection& selection, cons
 std::expected<void, Failure> history_in_backup(const backup::Source& source,
                                                const Selection& selection, const Period& period,
                                                const Context& context, const TakeEntry& take) {
-  if (period.from) source.warn_of_clocks(*period.from);
-  source.warn_of_clocks(period.to);
   const auto last = source.find(period.to);
   if (!last) return std::unexpected(last.error());
   if (period.from && period.from->revision > last->span.end.revision)
     return std::unexpected(after_newest(last->span.end.revision));
-  source.warn_of_missing_data(*last, period.to);
+  for (const backup::Point& point :
+       {period.to, period.from.value_or(backup::Point{.revision = 0})}) {
+    if (auto checked = source.check_point(*last, point); !checked) return checked;
+  }
   for (const backup::Catalog& other : source.catalogs()) {
     if (&other == last->catalog) break;
     if (other.snapshots.empty()) continue;
@@ -179,11 +179,10 @@ std::expected<void, Failure> history_in_backup(const backup::Source& source,
     const bool is_last = span.last_index == last->span.last_index;
     if (!is_last && (span.segments.empty() || !history.concerns(span))) continue;
     const backup::SnapshotObject& first = span.snapshots.front();
+    std::string gap;
     if (previous) {
-      print_warning("the backup lacks the changes after revision " +
-                        std::to_string(previous->revision) + " up to " +
-                        std::to_string(first.revision),
-                    context);
+      gap = "the backup lacks the changes after revision " + std::to_string(previous->revision) +
+            " up to " + std::to_string(first.revision);
     } else {
       const std::string beginning = "the log of cluster " +
                                     hex16(last->catalog->cluster_id.value()) +
@@ -193,8 +192,11 @@ std::expected<void, Failure> history_in_backup(const backup::Source& source,
         print_note(beginning, context);
       } else if (period.from->revision.value_or(UINT64_MAX) < first.revision ||
                  period.from->time_ms.value_or(UINT64_MAX) < first.time_ms) {
-        print_warning(beginning + "; its backup lacks the changes before", context);
+        gap = beginning + "; its backup lacks the changes before";
       }
+    }
+    if (!gap.empty()) {
+      if (auto accepted = source.accept_gap(gap); !accepted) return accepted;
     }
     previous = span.end;
     if (auto replayed = history.replay({last->catalog, std::move(span)}); !replayed)

@@ -13,6 +13,9 @@ namespace anchor::cli::undo {
 struct Period {
   std::optional<backup::Point> from{};  // nullopt: as far back as is known
   backup::Point to{};
+
+  // Returns the last of the two that is a time, if one is.
+  backup::Point last_time() const { return to.time_ms ? to : from.value_or(to); }
 };
 
 // Parses "A..B", "A..", "..B" or "A", with revisions or times.
@@ -24,12 +27,12 @@ struct HistoryEntry {
   // Only a backup knows these two, and only for the changes in its log.
   std::optional<backup::Interval> time{};
   std::optional<backup::Author> author{};
-  std::optional<std::string> replaced{};  // the value before the change, if it is known
+  std::optional<Version> replaced{};  // the version before the change, if it is known
 };
 using TakeEntry = std::function<void(const HistoryEntry&)>;
 
 // These functions pass the changes to `take`, the oldest first. The history of a single key begins
-// with the value that it had before them.
+// with the value that it had before them. Requires: the selection is not a folder.
 
 // Notes if older changes are compacted. Requires: the period has no times.
 std::expected<void, Failure> history_in_cluster(const Selection& selection, const Period& period,

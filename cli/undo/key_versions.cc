@@ -5,6 +5,7 @@
 
 #include "cli/http/key_calls.h"
 #include "cli/undo/value_display.h"
+#include "core/kv/types/limits.h"
 #include "io/text/json_bytes.h"
 
 namespace anchor::cli::undo {
@@ -45,7 +46,42 @@ struct StoredVersions {
   kv::RangeView::Reader reader{view};
 };
 
+std::expected<KeysAt, Failure> part_in_cluster(Client& client, const Selection& part,
+                                               std::optional<std::uint64_t> revision) {
+  const auto pages = std::make_shared<PagedVersions>(
+      client, KeyPages::Query{
+                  .prefix = part.key, .exact = part.is_one_key(), .read = {.revision = revision}});
+  if (auto first = pages->turn_page(); !first) {
+    if (first.error().server_code == "compacted")
+      first.error().hint = "a backup may still have this revision: add --from URL";
+    return std::unexpected(first.error());
+  }
+  return KeysAt{revision.value_or(pages->revision()), [pages] { return pages->next(); }};
+}
+
+KeysAt part_in_store(const kv::Store& store, const Selection& part) {
+  const auto keys = std::make_shared<StoredVersions>(store.view(part.range()));
+  return {store.revision().value(), [keys]() -> std::optional<Version> {
+            if (!keys->reader.peek()) return std::nullopt;
+            return Version::of(*keys->reader.next());
+          }};
+}
+
+KeysAt one_after_another(const KeysAt& first, const KeysAt& second) {
+  return {first.revision, [first, second] {
+            auto version = first.next();
+            return !version || *version ? version : second.next();
+          }};
+}
+
 }  // namespace
+
+std::vector<Selection> Selection::parts() const {
+  if (reach != Reach::kFolder) return {*this};
+  if (key.empty() || key.ends_with('/')) return {{key, Reach::kPrefix}};
+  if (key.size() >= kv::kKeyBytes) return {{key, Reach::kKey}};
+  return {{key, Reach::kKey}, {key + '/', Reach::kPrefix}};
+}
 
 Version Version::of(const kv::Item& item) {
   return {std::string(item.key()), item.copy_of_value(), item.mod_revision().value(),
@@ -70,24 +106,21 @@ Json Version::json() const {
 
 std::expected<KeysAt, Failure> keys_in_cluster(Client& client, const Selection& selection,
                                                std::optional<std::uint64_t> revision) {
-  const auto pages =
-      std::make_shared<PagedVersions>(client, KeyPages::Query{.prefix = selection.key,
-                                                              .exact = !selection.prefix,
-                                                              .read = {.revision = revision}});
-  if (auto first = pages->turn_page(); !first) {
-    if (first.error().server_code == "compacted")
-      first.error().hint = "a backup may still have this revision: add --from URL";
-    return std::unexpected(first.error());
-  }
-  return KeysAt{revision.value_or(pages->revision()), [pages] { return pages->next(); }};
+  const std::vector<Selection> parts = selection.parts();
+  auto first = part_in_cluster(client, parts.front(), revision);
+  if (!first || parts.size() == 1) return first;
+  auto second = part_in_cluster(client, parts.back(), first->revision);
+  // A cluster without a history has only its newest revision.
+  if (!second && !revision && second.error().server_code == "compacted")
+    second = part_in_cluster(client, parts.back(), std::nullopt);
+  if (!second) return second;
+  return one_after_another(*first, *second);
 }
 
 KeysAt keys_in_store(const kv::Store& store, const Selection& selection) {
-  const auto keys = std::make_shared<StoredVersions>(store.view(selection.range()));
-  return {store.revision().value(), [keys]() -> std::optional<Version> {
-            if (!keys->reader.peek()) return std::nullopt;
-            return Version::of(*keys->reader.next());
-          }};
+  const std::vector<Selection> parts = selection.parts();
+  const KeysAt first = part_in_store(store, parts.front());
+  return parts.size() == 1 ? first : one_after_another(first, part_in_store(store, parts.back()));
 }
 
 Json Difference::json() const {
@@ -96,6 +129,10 @@ Json Difference::json() const {
   fields["before"] = before ? before->json() : Json();
   fields["after"] = after ? after->json() : Json();
   return fields;
+}
+
+void Difference::print_name(const Console& console) const {
+  console.out << action() << " " << cell_text(key(), console) << "\n";
 }
 
 void Difference::print(bool by_lines, const Context& context) const {

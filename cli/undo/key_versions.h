@@ -5,6 +5,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "cli/command/output.h"
 #include "cli/http/answer.h"
@@ -14,12 +15,22 @@
 // The keys at one revision, from a cluster or from a store, and how two such sets differ.
 namespace anchor::cli::undo {
 
+enum class Reach : std::uint8_t {
+  kKey,
+  kFolder,  // "web" selects that key and those under "web/"; the empty text selects all keys
+  kPrefix
+};
+
 struct Selection {
   std::string key{};
-  bool prefix = true;  // all keys that begin with `key`
+  Reach reach = Reach::kFolder;
 
+  bool is_one_key() const { return reach == Reach::kKey; }
+  // Returns one or two selections with the same keys, none of them a folder, in ascending order.
+  std::vector<Selection> parts() const;
+  // Requires: this is not a folder.
   kv::KeyRange range() const {
-    return prefix ? kv::KeyRange::of_prefix(key) : kv::KeyRange::of_key(key);
+    return is_one_key() ? kv::KeyRange::of_key(key) : kv::KeyRange::of_prefix(key);
   }
 };
 
@@ -54,7 +65,10 @@ struct Difference {
   std::optional<Version> after{};
 
   const std::string& key() const { return before ? before->key : after.value().key; }
+  const char* action() const { return !before ? "create" : !after ? "delete" : "change"; }
   Json json() const;
+  // Prints the action and the key, and no value.
+  void print_name(const Console& console) const;
   // Prints a line with '-' for `before`, and one with '+' for `after`. On a terminal, and with
   // `by_lines`, a value of several lines gets a line for its key and then those that differ.
   void print(bool by_lines, const Context& context) const;

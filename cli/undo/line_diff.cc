@@ -16,16 +16,16 @@ constexpr std::size_t kComparisonsMost = 20'000'000;
 
 // Element [edits][removed] is how many old lines are passed after that many edits, of which
 // `removed` remove a line and the others add one.
-using Reach = std::vector<std::vector<std::uint32_t>>;
+using Frontiers = std::vector<std::vector<std::uint32_t>>;
 
-// Returns whether the furthest path to this element of Reach ends with a removal.
+// Returns whether the furthest path to this element of Frontiers ends with a removal.
 bool ends_with_removal(const std::vector<std::uint32_t>& earlier, std::size_t removed) {
   return removed == earlier.size() || (removed > 0 && earlier[removed - 1] >= earlier[removed]);
 }
 
 // Returns the rows up to the first element that reaches both ends, which is the last one.
-std::optional<Reach> search(LineSpan before, LineSpan after) {
-  Reach reach;
+std::optional<Frontiers> search(LineSpan before, LineSpan after) {
+  Frontiers reach;
   std::size_t comparisons = 0;
   for (std::size_t edits = 0; edits <= kEditsMost && comparisons < kComparisonsMost; ++edits) {
     reach.emplace_back();
@@ -46,7 +46,7 @@ std::optional<Reach> search(LineSpan before, LineSpan after) {
 }
 
 // Follows the path back from its end. Both texts have `skipped` lines before the searched ones.
-std::vector<LineChange> changes_along(const Reach& reach, std::size_t skipped) {
+std::vector<LineChange> changes_along(const Frontiers& reach, std::size_t skipped) {
   std::vector<LineChange> changes;
   std::size_t removed = reach.back().size() - 1;
   for (std::size_t edits = reach.size() - 1; edits > 0; --edits) {

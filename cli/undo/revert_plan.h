@@ -16,15 +16,19 @@ class RevertPlan {
     kNone,
     kNewer,
     kLock,
+    kChangedSince,  // the change that is undone; add() never returns this
     kLeaseEnded,
     kForeignLease,
     kOtherCluster
   };
 
-  // `client` must outlive this object. `deletes`: newer keys are deleted.
+  // `context` must outlive this object. `deletes`: newer keys are deleted.
   // `skips_leased`: the past is that of an unrelated cluster, whose lease ids mean other leases.
-  RevertPlan(Client& client, bool deletes, bool skips_leased)
-      : client_(client), deletes_(deletes), skips_leased_(skips_leased), writes_(client) {}
+  RevertPlan(const Context& context, WriteFlags flags, bool deletes, bool skips_leased)
+      : client_(context.client),
+        deletes_(deletes),
+        skips_leased_(skips_leased),
+        writes_(context, flags) {}
 
   // Adds the write from the present (`before`) to the past (`after`), unless the key is skipped.
   std::expected<Skip, Failure> add(const Difference& difference);

@@ -129,6 +129,11 @@ void declare_by_lines(Arguments& arguments, bool& by_lines) {
   arguments.flag("--lines", "show differences by lines in a pipe too, as on a terminal", by_lines);
 }
 
+void declare_show_values(Arguments& arguments, bool& shows_values) {
+  arguments.flag("--show-values", "show values also with --yes, or without a terminal",
+                 shows_values);
+}
+
 bool ValuePair::has_lines() const {
   const auto has_several = [](std::string_view value) {
     return value.substr(0, value.size() - 1).contains('\n');

@@ -14,6 +14,13 @@ namespace anchor::cli::undo {
 // Declares --lines, which selects differences by lines in a pipe. A terminal always gets them.
 void declare_by_lines(Arguments& arguments, bool& by_lines);
 
+// Returns whether a verb that changes keys shows their values without being asked to. The log of a
+// CI job must not get secrets, even if the job has a terminal.
+inline bool shows_values_unasked(bool yes, const Console& console) {
+  return console.in_is_terminal && console.out_is_terminal && !yes;
+}
+void declare_show_values(Arguments& arguments, bool& shows_values);
+
 // The two values of a key. A value is nullopt if the key did not exist.
 struct ValuePair {
   std::optional<std::string_view> before{};

@@ -3,53 +3,82 @@
 #include <cstdint>
 #include <expected>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "cli/command/arguments.h"
 #include "cli/undo/key_versions.h"
+#include "cli/undo/past_change.h"
 
 namespace anchor::cli::undo {
 
 // Returns whether the key is a place in the queue of a lock or an election, also of etcd's clients.
 bool is_lock(const std::optional<Version>& version);
 
+std::expected<std::string, Failure> ask_cluster_id(Client& client);
+
+// Names keys of one kind in a message.
+class KeyTally {
+ public:
+  void add(const std::string& key);
+  std::uint64_t count() const { return count_; }
+  // Returns the first keys, and the number of the others.
+  std::string text() const;
+
+ private:
+  std::uint64_t count_ = 0;
+  std::string names_;
+};
+
+// The flags of a verb that has a WritePlan.
+struct WriteFlags {
+  bool yes = false;
+  bool allows_steps = false;
+
+  void declare(Arguments& arguments);
+};
+
 // Writes that were shown to the user. Each requires that its key is still as it was when it was
 // added, so none overwrites a change that the user has not seen.
 class WritePlan {
  public:
-  // `client` must outlive this object.
-  explicit WritePlan(Client& client) : client_(client) {}
+  // `context` must outlive this object.
+  WritePlan(const Context& context, WriteFlags flags) : context_(context), flags_(flags) {}
 
   // Adds the write from the present (`before`) to what is wanted (`after`).
   void add(const Difference& difference);
-  std::size_t size() const { return size_; }
-  // The plan is atomic if it has one transaction.
-  std::size_t transactions() const { return batches_.size(); }
-  // Returns what clients can notice of a plan with several transactions.
-  std::string describe_steps() const;
-
-  // Asks the user, unless `yes` is set. Fails without a terminal, or if the user does not agree.
-  std::expected<void, Failure> confirm(bool yes, Console& console) const;
-  // Sends the transactions, and stops at the first that fails. Returns the last one's revision.
+  std::size_t size() const { return writes_.size(); }
+  // Fails if the writes need several transactions, and the flags do not allow that.
+  std::expected<void, Failure> check_steps() const;
+  // Checks the steps, asks the user unless the flags say yes, and sends the transactions. Stops at
+  // the first that fails. Returns the last one's revision.
   std::expected<std::uint64_t, Failure> apply();
-  // Returns how many keys apply() is known to have written.
-  std::size_t written() const { return written_; }
+  // Prints the command that takes back what apply() is known to have written, if there is any.
+  // Requires: the selection has all keys.
+  void print_undo(const Selection& selection) const;
 
  private:
-  struct Batch {
-    std::string checks{};
-    std::string operations{};
-    std::size_t size = 0;
+  struct Write {
+    std::string check{};  // in JSON, as is the operation
+    std::string operation{};
     // A value that is too large for a transaction is written alone.
     std::optional<Version> large{};
   };
 
-  std::expected<std::uint64_t, Failure> send(const Batch& batch);
+  // Returns the first of the unwritten writes that fit into one request.
+  std::span<const Write> next_step() const;
+  std::expected<void, Failure> confirm() const;
+  std::expected<std::uint64_t, Failure> send(std::span<const Write> step) const;
 
-  Client& client_;
-  std::vector<Batch> batches_;
-  std::size_t size_ = 0;
+  const Context& context_;
+  const WriteFlags flags_;
+  std::vector<Write> writes_;
+  // Each key has a comparison and an operation.
+  std::size_t step_keys_ = kv::kExtendedElements / 2;
   std::size_t written_ = 0;
+  Revisions revisions_;
+  std::string cluster_id_;
 };
 
 }  // namespace anchor::cli::undo

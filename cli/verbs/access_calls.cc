@@ -10,25 +10,15 @@ using io::HttpMethod;
 AccessAnswer change_access(HttpMethod method, const std::string& target, const Json& fields,
                            const Context& context) {
   const std::string body = fields.is_null() ? "" : fields.dump();
-  return ask_json(context.client, {.method = method,
-                                   .target = target,
-                                   .headers = {"Content-Type: application/json"},
-                                   .body = as_bytes(body)});
-}
-
-AccessAnswer change_at_level_2(HttpMethod method, const std::string& target, const Json& fields,
-                               const Context& context) {
-  auto answer = change_access(method, target, fields, context);
-  if (answer || answer.error().server_code != "feature_level") return answer;
-  auto raised = change_access(HttpMethod::kPut, "/settings", {{"feature_level", 2}}, context);
-  if (!raised) {
-    raised.error().cause.insert(0, "cannot raise the feature level to 2 for users and roles: ");
-    return raised;
+  auto answer = ask_json(context.client, {.method = method,
+                                          .target = target,
+                                          .headers = {"Content-Type: application/json"},
+                                          .body = as_bytes(body)});
+  if (!answer && answer.error().server_code == "feature_level") {
+    answer.error().hint =
+        "'anchorctl settings feature_level=N' raises the level, which cannot be undone";
   }
-  print_note(
-      "raised the feature level to 2; older versions of anchor can no longer run in this cluster",
-      context);
-  return change_access(method, target, fields, context);
+  return answer;
 }
 
 ExitCode show_access(const AccessAnswer& answer, const Context& context,

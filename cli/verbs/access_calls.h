@@ -18,9 +18,6 @@ using AccessRows = std::vector<std::vector<Cell>>;
 // a later revocation, although anchorctl had reported success.
 AccessAnswer change_access(io::HttpMethod method, const std::string& target, const Json& fields,
                            const Context& context);
-// Like change_access(), but raises the cluster's feature level if the change needs that.
-AccessAnswer change_at_level_2(io::HttpMethod method, const std::string& target, const Json& fields,
-                               const Context& context);
 
 // Prints the failure, the JSON, or the table that `rows_of` makes of the answer.
 ExitCode show_access(const AccessAnswer& answer, const Context& context,

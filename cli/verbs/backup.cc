@@ -1,6 +1,5 @@
 #include <algorithm>
 #include <cstdlib>
-#include <filesystem>
 #include <future>
 #include <system_error>
 #include <utility>
@@ -87,11 +86,11 @@ ExitCode BackupRunVerb::run(const Context& context) const {
   return result ? ExitCode::kOk : report(result.error(), context);
 }
 
-// The verbs that read a backup and ask no server.
+// The verbs that work on all objects of a backup, and ask no server.
 class BackupReaderVerb : public Verb {
  public:
   void declare(Arguments& arguments) override {
-    flags_.declare(arguments, "URL", kBackupUrlHelp).required();
+    flags_.declare_place(arguments, "URL", kBackupUrlHelp).required();
   }
   bool asks_servers() const override { return false; }
 
@@ -127,10 +126,8 @@ ExitCode BackupListVerb::run(const Context& context) const {
     const std::string id = hex16(catalog.cluster_id.value());
     for (const backup::Span& span : catalog.spans()) {
       const backup::SnapshotObject& first = span.snapshots.front();
-      // Rounded up, so that the printed time can be restored.
-      const std::string from = backup::local_time_text(first.time_ms + 999);
-      const std::string to =
-          backup::local_time_text(std::max(span.end.time_ms, first.time_ms + 999));
+      const std::string from = backup::local_time_text(span.first_ms());
+      const std::string to = backup::local_time_text(std::max(span.last_ms(), span.first_ms()));
       spans.push_back({{"cluster_id", id},
                        {"from", from},
                        {"to", to},
@@ -265,7 +262,7 @@ ExitCode BackupVerifyVerb::run(const Context& context) const {
   return failed ? report(*failed, context) : ExitCode::kOk;
 }
 
-class BackupRestoreVerb final : public BackupReaderVerb {
+class BackupRestoreVerb final : public Verb {
  public:
   VerbHelp help() const override {
     return {"backup restore", "write the data directory of a new cluster from a backup",
@@ -274,7 +271,7 @@ class BackupRestoreVerb final : public BackupReaderVerb {
             "anchorctl backup restore --at 'yesterday 14:30' ...   the data at that local time"};
   }
   void declare(Arguments& arguments) override {
-    BackupReaderVerb::declare(arguments);
+    source_.declare(arguments, "URL", kBackupUrlHelp).required();
     arguments.number("--revision", "restore this revision (default: the newest)", {.low = 1},
                      point_.revision);
     arguments
@@ -288,12 +285,15 @@ class BackupRestoreVerb final : public BackupReaderVerb {
     cluster_.declare_member(arguments);
     cluster_.declare_revision_gap(arguments);
     arguments.flag("--without-access-control",
-                   "accept a point from before access control was switched on", accepts_open_);
+                   "accept a point without access control, which was or may have been on later",
+                   accepts_open_);
   }
   Result<void> check(const GlobalOptions&) const override { return cluster_.check(); }
+  bool asks_servers() const override { return false; }
   ExitCode run(const Context& context) const override;
 
  private:
+  backup::SourceFlags source_;
   backup::Point point_;
   bool accepts_open_ = false;
   NewCluster cluster_;
@@ -302,7 +302,7 @@ class BackupRestoreVerb final : public BackupReaderVerb {
 ExitCode BackupRestoreVerb::run(const Context& context) const {
   if (const auto vacant = check_vacant(cluster_.directory); !vacant)
     return report(vacant.error(), context);
-  const auto source = backup::Source::open(flags(), context);
+  const auto source = backup::Source::open(source_, context, point_);
   if (!source) return report(source.error(), context);
   auto replay = source->replay_to(point_);
   if (!replay) return report(replay.error(), context);
@@ -319,22 +319,15 @@ ExitCode BackupRestoreVerb::run(const Context& context) const {
   NewCluster cluster = cluster_;
   cluster.revision_gap += std::max(source->highest_revision(), revision) - revision;
   const Predecessor old{cluster_id, replay->meta().configuration};
-  const auto written = cluster.write(std::move(*replay).take_store(), old);
+  // The memory may not hold both the restored state and the backup's last one.
+  Result<bool> drops = false;
+  const auto approve = [&]() -> std::expected<void, Failure> {
+    drops = backup::drops_access_control(access, *source, cluster_id);
+    if (accepts_open_ || !drops.value_or(true)) return {};
+    return std::unexpected(backup::open_cluster_refusal(revision, drops));
+  };
+  const auto written = cluster.write(std::move(*replay).take_store(), old, approve);
   if (!written) return report(written.error(), context);
-  const Result<bool> drops = backup::drops_access_control(access, *source, cluster_id);
-  if (drops.value_or(false) && !accepts_open_) {
-    // The memory may not hold both states, so this is known only now. The directory was empty.
-    std::error_code ignored;
-    for (const auto& entry : std::filesystem::directory_iterator(cluster.directory, ignored))
-      std::filesystem::remove_all(entry.path(), ignored);
-    return report(
-        Failure{
-            ExitCode::kFailed,
-            "access control was switched on only after revision " + std::to_string(revision) +
-                ", so anyone could read and change the restored keys; nothing was restored",
-            "add --without-access-control, and switch it on before clients can reach the server"},
-        context);
-  }
   description.update(*written);
   print_new_cluster(description, context);
   warn_of_access(access, drops, context);
@@ -354,10 +347,13 @@ ExitCode BackupPruneVerb::run(const Context& context) const {
   const auto source = backup::Source::open(flags(), context);
   if (!source) return report(source.error(), context);
   std::uint64_t count = 0;
+  std::string baseless;
   const auto counted = [&count] { return ++count > 0; };
   for (const backup::Catalog& catalog : source->catalogs()) {
     for (const std::string& missing : catalog.missing())
       print_warning(hex16(catalog.cluster_id.value()) + ": " + missing, context);
+    if (catalog.expired_index > 0 && !catalog.has_base())
+      baseless = hex16(catalog.cluster_id.value());
     for (const auto remove :
          {backup::remove_expired, backup::remove_old_claims, backup::remove_obsolete_uploads}) {
       if (const Result<void> done = remove(*source->archive()->store, catalog, counted); !done)
@@ -369,7 +365,12 @@ ExitCode BackupPruneVerb::run(const Context& context) const {
   } else {
     context.console.out << "deleted " << grouped(count) << " objects\n";
   }
-  return ExitCode::kOk;
+  if (baseless.empty()) return ExitCode::kOk;
+  return report({ExitCode::kLocalFile,
+                 "the expired objects of cluster " + baseless +
+                     " were not deleted, because the snapshot that replaces them is missing",
+                 "see 'A damaged backup' in docs/operate/backups.md"},
+                context);
 }
 
 }  // namespace

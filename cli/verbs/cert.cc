@@ -95,10 +95,12 @@ class CertVerb : public Verb {
   void declare(Arguments& arguments) override {
     arguments.text("--dir", "DIR", "the directory of the CA and of the new files (default .)",
                    directory_);
-    arguments.number("--days",
-                     is_ca() ? "days until the certificate expires (default 3653: ten years)"
-                             : "days until the certificate expires (default 365)",
-                     {1, 36'525}, days_);
+    arguments
+        .number("--days",
+                is_ca() ? "days until the certificate expires (default 3653: ten years)"
+                        : "days until the certificate expires (default 365)",
+                {1, 36'525}, days_)
+        .sets(asks_days_);
     arguments.flag("--force", "replace existing files", force_);
   }
   Result<void> check(const GlobalOptions&) const override {
@@ -126,6 +128,7 @@ class CertVerb : public Verb {
 
   std::string directory_ = ".";
   std::uint64_t days_;
+  bool asks_days_ = false;
   bool force_ = false;
 };
 
@@ -183,8 +186,15 @@ ExitCode CertVerb::run(const Context& context) const {
   const auto wanted = std::chrono::system_clock::now() + std::chrono::days(days_ - 1);
   const auto issued = issue();
   if (!issued) return report(issued.error(), context);
-  if (const auto saved = save(*issued); !saved) return report(unwritable(saved.error()), context);
   const auto expires = io::certificates_in(issued->certificate)->front().expires;
+  if (expires < wanted && asks_days_) {
+    return report({ExitCode::kFailed,
+                   "the CA expires at " + monitor::time_text(expires) +
+                       ", before the end of --days; nothing was written",
+                   "give fewer --days, or create a new CA"},
+                  context);
+  }
+  if (const auto saved = save(*issued); !saved) return report(unwritable(saved.error()), context);
   if (expires < wanted) print_note("the certificate expires early, together with its CA", context);
   const Json fields{{"certificate", new_file(".crt")},
                     {"key", new_file(".key")},

@@ -10,7 +10,9 @@
 #include "cli/http/answer.h"
 #include "cli/http/verdict.h"
 #include "cli/verbs/cluster_view.h"
+#include "cli/verbs/incomplete_results.h"
 #include "cli/verbs/verbs.h"
+#include "core/base/text.h"
 #include "io/monitor/backup_age.h"
 #include "io/monitor/diagnosis.h"
 #include "io/monitor/quota_advice.h"
@@ -111,7 +113,7 @@ std::uint64_t priority_of(const NodeView& view) {
 std::vector<Cell> node_row(const NodeView& view) {
   const auto timing = timing_of(view);
   Cell role = field(view, "role", false);
-  if (!view.status) {
+  if (!view.status && !view.foreign) {
     role = {"unreachable", Color::kRed};
   } else if (view.removed) {
     role = {"Removed", Color::kYellow};
@@ -217,7 +219,8 @@ monitor::Cluster judged_cluster(const std::vector<NodeView>& views) {
     const NodeView& view = *std::ranges::find(views, endpoint, &NodeView::endpoint);
     auto status = view.status ? monitor::parse_status(view.status->dump()) : std::nullopt;
     if (!status) {
-      cluster.take_failure(endpoint, view.problem, {});
+      view.foreign ? cluster.take_foreign(endpoint, hex16(view.other_cluster.value()), {})
+                   : cluster.take_failure(endpoint, view.problem, {});
       continue;
     }
     cluster.take(endpoint, std::move(*status), {});
@@ -397,13 +400,23 @@ class DigestVerb final : public Verb {
     return {"cluster digest", "compare the digests of the nodes' data",
             "anchorctl cluster digest                   exits 9 if they differ"};
   }
+  void declare(Arguments& arguments) override {
+    partial_.declare(arguments, "exit with 0 although some members were not compared");
+  }
   ExitCode run(const Context& context) const override;
 
  private:
   // Digests are comparable only at the same applied index. During many writes it may take several
   // attempts until all nodes report the same one.
   static std::expected<Comparable, Failure> common(const Context& context);
+
+  Allowance partial_ = Allowance::partial();
 };
+
+bool has_data_of_member(const NodeView& view) {
+  return view.status && !view.foreign && !view.removed &&
+         !monitor::is_no_cluster(text_in(*view.status, "cluster_id"));
+}
 
 std::expected<Comparable, Failure> DigestVerb::common(const Context& context) {
   const auto deadline = std::chrono::steady_clock::now() + context.options.timeout;
@@ -411,15 +424,17 @@ std::expected<Comparable, Failure> DigestVerb::common(const Context& context) {
   do {
     std::vector<NodeView> views = view_cluster(context);
     if (const auto failed = access_failure(views)) return std::unexpected(*failed);
-    const auto answered = std::ranges::count_if(views, has_answered);
-    if (answered == 0) return std::unexpected(unreachable("no node answers"));
+    const auto answered = std::ranges::count_if(views, has_data_of_member);
+    if (answered == 0) return std::unexpected(unreachable("no member answers"));
     for (const NodeView& view : views) {
-      if (!view.status) continue;
+      if (!has_data_of_member(view)) continue;
       auto& nodes = digests[number_in(*view.status, "applied_index")];
       nodes[view.id] = text_in(*view.status, "digest");
       if (std::ssize(nodes) == answered) {
         Digests::value_type found(number_in(*view.status, "applied_index"), nodes);
-        std::erase_if(views, [&](const NodeView& each) { return found.second.contains(each.id); });
+        std::erase_if(views, [&](const NodeView& each) {
+          return has_data_of_member(each) && found.second.contains(each.id);
+        });
         return Comparable{std::move(found), std::move(views)};
       }
     }
@@ -433,8 +448,14 @@ std::expected<Comparable, Failure> DigestVerb::common(const Context& context) {
 ExitCode DigestVerb::run(const Context& context) const {
   const auto found = common(context);
   if (!found) return report(found.error(), context);
+  std::string lack;
   for (const NodeView& view : found->others) {
-    print_note(name_of(view) + " was not compared: " + view.problem, context);
+    const std::string text = name_of(view) + " was not compared: " + view.problem;
+    if (view.removed) {
+      print_note(text, context);
+    } else {
+      lack += (lack.empty() ? "" : "; ") + text;
+    }
   }
   const auto& [index, nodes] = found->digests;
   const bool same = std::ranges::all_of(
@@ -449,7 +470,8 @@ ExitCode DigestVerb::run(const Context& context) const {
     }
     print_table(rows, context);
   }
-  if (same) return ExitCode::kOk;
+  if (same) return exit_code_for(lack, partial_, context);
+  if (!lack.empty()) print_note(lack, context);
   return report({ExitCode::kUnhealthy, "the data of the nodes differs",
                  "see 'When states differ' in docs/operate/emergencies.md"},
                 context);

@@ -15,12 +15,19 @@
 namespace anchor::cli {
 namespace {
 
-NodeView view_node(Client& client, const std::string& endpoint, Duration timeout) {
-  NodeView view{.endpoint = endpoint};
-  const HttpTimeouts timeouts{timeout, timeout};
-  const auto status = client.ask(
-      endpoint, {.target = "/status", .headers = {"Accept: application/json"}}, timeouts);
+NodeView view_node(const Context& context, const std::string& endpoint) {
+  NodeView view{.endpoint = endpoint,
+                .given = std::ranges::count(context.options.endpoints, endpoint) > 0};
+  // The given endpoints are asked at the same time, but their order decides which cluster is meant.
+  const auto ask = [&](const char* target, std::vector<std::string> headers = {}) {
+    return context.client.ask(
+        endpoint, {.target = target, .headers = std::move(headers), .for_any_cluster = view.given},
+        {context.options.timeout, context.options.timeout});
+  };
+  const auto status = ask("/status", {"Accept: application/json"});
   if (!status) {
+    view.other_cluster = status.error().other_cluster;
+    view.foreign = view.other_cluster != raft::ClusterId();
     view.problem = status.error().cause;
     view.tls_hint = status.error().tls_hint;
     return view;
@@ -35,21 +42,20 @@ NodeView view_node(Client& client, const std::string& endpoint, Duration timeout
   }
   view.id = text_in(json, "node_id");
   view.status = std::move(json);
-  const auto ready = client.ask(endpoint, {.target = "/readyz"}, timeouts);
+  const auto ready = ask("/readyz");
   view.ready = ready && ready->status == 200;
   if (!view.ready) view.problem = ready ? monitor::failed_checks(ready->body) : ready.error().cause;
   view.removed = ready && released_text::says_removed(ready->body);
-  const auto members = client.ask(endpoint, {.target = "/members"}, timeouts);
+  const auto members = ask("/members");
   if (members && members->status == 200) view.members = members->body;
   return view;
 }
 
-std::vector<NodeView> view_nodes(Client& client, const std::vector<std::string>& endpoints,
-                                 Duration timeout) {
+std::vector<NodeView> view_nodes(const Context& context,
+                                 const std::vector<std::string>& endpoints) {
   std::vector<std::future<NodeView>> answers;
   for (const std::string& endpoint : endpoints) {
-    answers.push_back(
-        std::async(std::launch::async, [&] { return view_node(client, endpoint, timeout); }));
+    answers.push_back(std::async(std::launch::async, [&] { return view_node(context, endpoint); }));
   }
   std::vector<NodeView> views;
   for (auto& answer : answers) views.push_back(answer.get());
@@ -75,12 +81,12 @@ std::vector<Peer> peers_of(const NodeView& view) {
 }
 
 // Marks a node of another cluster. The first node with data determines which cluster is meant.
-void note_foreign(NodeView& view, std::string& cluster_id) {
+void note_foreign(NodeView& view, Client& client) {
   if (!view.status) return;
   const std::string id = text_in(*view.status, "cluster_id");
-  if (monitor::is_no_cluster(id)) return;
-  if (cluster_id.empty()) cluster_id = id;
-  if (id == cluster_id || id.empty()) return;
+  if (cluster_id_in(id) == raft::ClusterId()) return;
+  if (client.cluster() == raft::ClusterId()) client.stay_with(cluster_id_in(id));
+  if (cluster_id_in(id) == client.cluster()) return;
   view.foreign = true;
   view.ready = false;
   view.problem = "it belongs to another cluster, " + id;
@@ -102,19 +108,16 @@ void add(std::vector<NodeView>& views, NodeView view) {
 }  // namespace
 
 std::vector<NodeView> view_cluster(const Context& context) {
-  const GlobalOptions& options = context.options;
   std::vector<NodeView> answers;
   std::vector<Peer> peers;
   std::set<std::string, std::less<>> asked;
-  std::string cluster_id;
-  std::vector<std::string> to_ask = options.endpoints;
+  std::vector<std::string> to_ask = context.options.endpoints;
   while (!to_ask.empty()) {
     asked.insert(to_ask.begin(), to_ask.end());
-    std::vector<NodeView> round = view_nodes(context.client, to_ask, options.timeout);
+    std::vector<NodeView> round = view_nodes(context, to_ask);
     to_ask.clear();
     for (NodeView& view : round) {
-      note_foreign(view, cluster_id);
-      view.given = std::ranges::find(options.endpoints, view.endpoint) != options.endpoints.end();
+      note_foreign(view, context.client);
       for (Peer& peer : peers_of(view)) {
         const bool fresh = !peer.endpoint.empty() && asked.insert(peer.endpoint).second;
         if (fresh) to_ask.push_back(peer.endpoint);

@@ -27,7 +27,8 @@ struct NodeView {
   bool withholds = false;  // the node runs, but cannot check the credentials now
   bool removed = false;    // the node is no longer a member
   bool foreign = false;  // the node belongs to another cluster than the first endpoint that answers
-  bool given = false;    // the node is named in --endpoints
+  raft::ClusterId other_cluster{};  // of a foreign node that was not asked for its status
+  bool given = false;               // the node is named in --endpoints
 };
 
 // Queries all endpoints, then the peers that their replies name, in parallel in each round. A node

@@ -182,6 +182,7 @@ ExitCode run(const std::vector<std::string>& arguments, const Environment& envir
     return none.code;
   }
   GlobalOptions options = invocation->options;
+  options.cluster = std::make_shared<OwnCluster>();
   if (invocation->verb.needs_credentials()) {
     if (!options.exposed_config.empty()) {
       console.error << "warning: other users have access to the configuration file; run: chmod 600 "

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cli/http/answer.h"
+#include "cli/http/lease_calls.h"
 #include "cli/verbs/access_calls.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
@@ -14,6 +15,14 @@
 
 namespace anchor::cli {
 namespace {
+
+constexpr const char* kListLock = "anchor-compression";
+// Several times the default timeout of the two requests under the lock.
+constexpr Duration kListLockTtl = 60s;
+
+bool changes_single_prefixes(const Json& state) {
+  return kv::level_has(number_in(state, "feature_level"), kv::Capability::kPrefixChanges);
+}
 
 std::expected<Json, Failure> ask_for_compression(const Context& context) {
   auto answer = ask_json(context.client, {.target = "/compression"});
@@ -157,7 +166,10 @@ class CompressionVerb final : public Verb {
   // Returns the state after the change.
   std::expected<Json, Failure> change(const Json& before, const Context& context) const {
     std::expected<Json, Failure> done;
-    if (exclude_ || include_) done = change_excluded(before, context);
+    if (exclude_ || include_) {
+      done = changes_single_prefixes(before) ? change_excluded(before, context)
+                                             : change_excluded_under_lock(context);
+    }
     if (done && retire_) {
       done = ask_json(context.client, {.method = io::HttpMethod::kPost,
                                        .target = "/compression/retire",
@@ -170,6 +182,23 @@ class CompressionVerb final : public Verb {
     auto after = ask_for_compression(context);
     if (!after) after.error().cause.insert(0, "the change was made, but cannot be shown: ");
     return after;
+  }
+
+  // The request that replaces the whole list has no condition, so the commands take turns.
+  std::expected<Json, Failure> change_excluded_under_lock(const Context& context) const {
+    auto lock = acquire_lock(context.client,
+                             {.name = kListLock, .ttl = kListLockTtl, .wait = 2 * kListLockTtl});
+    if (!lock && lock.error().forbidden()) {
+      lock.error().hint = std::string("below feature level 8, this needs 'write' on lock/") +
+                          kListLock + "/ besides the 'operate' permission";
+    }
+    if (!lock) return lock;
+    auto done = ask_for_compression(context);
+    if (done) done = change_excluded(*done, context);
+    // After an unknown outcome the list may still change, so the lock is left to expire.
+    if (done || done.error().code != ExitCode::kUnknown)
+      static_cast<void>(context.client.send(lock_release(kListLock, number_in(*lock, "token"))));
+    return done;
   }
 
   std::expected<Json, Failure> change_excluded(const Json& before, const Context& context) const {
@@ -187,7 +216,7 @@ class CompressionVerb final : public Verb {
                                      "'anchorctl compression' lists them"});
     }
     // Like a change of rights, a delayed repetition of either request could undo a later change.
-    if (kv::level_has(number_in(before, "feature_level"), kv::Capability::kPrefixChanges)) {
+    if (changes_single_prefixes(before)) {
       Json fields = Json::object();
       if (exclude_) fields["add"] = prefix_list({*exclude_});
       if (include_) fields["remove"] = prefix_list({*include_});

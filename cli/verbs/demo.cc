@@ -27,6 +27,7 @@
 #include "cli/verbs/cluster_view.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/result.h"
+#include "core/base/text.h"
 #include "core/base/time.h"
 #include "io/net/reserved_port.h"
 #include "io/storage/file.h"
@@ -251,7 +252,7 @@ std::string own_name() {
   const std::string directory = own_path.substr(0, own_path.rfind('/'));
   const bool on_path =
       path != nullptr && (":" + std::string(path) + ":").contains(":" + directory + ":");
-  return on_path ? name : own_path;
+  return on_path ? name : shell_word(own_path);
 }
 
 // Reports events of the cluster, as text or as one JSON object per line.
@@ -401,7 +402,7 @@ ExitCode DemoVerb::run(const Context& context) const {
   Client client(client_options(options, context.console));
   std::optional<Leadership> known;  // nullopt until all servers have been ready
   while (true) {
-    context.console.out.flush();
+    if (!context.console.out.flush()) return report(output_failed(), context);
     if (wait_for_change(signals, *cluster, news)) return ExitCode::kInterrupted;
     const auto& servers = cluster->servers();
     const auto runs = [](const DemoCluster::Server& server) { return server.process.has_value(); };

@@ -6,11 +6,14 @@
 #include <cstdlib>
 #include <filesystem>
 #include <optional>
+#include <sstream>
 #include <utility>
 
-#include "cli/command/connection_options.h"
 #include "cli/command/input.h"
+#include "cli/command/printed_command.h"
+#include "cli/files/text_input.h"
 #include "cli/http/key_calls.h"
+#include "cli/process/child_process.h"
 #include "cli/process/signal_queue.h"
 #include "cli/undo/write_plan.h"
 #include "cli/verbs/verbs.h"
@@ -41,8 +44,14 @@ std::optional<std::string> json_problem(const std::string& text) {
 
 // A number or a word that happens to be JSON is an ordinary setting.
 bool is_json_document(const std::string& text) {
-  const std::string_view start = trimmed(text).substr(0, 1);
-  return (start == "{" || start == "[") && !json_problem(text);
+  return Json::parse(text, nullptr, /*allow_exceptions=*/false).is_structured();
+}
+
+// Some editors save an empty text as a byte-order mark.
+bool is_empty_text(const std::string& text) {
+  std::istringstream source(text);
+  TextInput input(source);
+  return input.peek().empty() && !input.error();
 }
 
 // The file that the editor gets, in a private folder of its own. The folder stays unless discard()
@@ -152,7 +161,7 @@ class EditVerb final : public Verb {
 };
 
 std::expected<EditVerb::Found, Failure> EditVerb::read_key(Client& client) const {
-  const auto keys = undo::keys_in_cluster(client, {key_, /*prefix=*/false}, std::nullopt);
+  const auto keys = undo::keys_in_cluster(client, {key_, undo::Reach::kKey}, std::nullopt);
   if (!keys) return std::unexpected(keys.error());
   return keys->next();
 }
@@ -165,9 +174,10 @@ std::expected<std::string, Failure> EditVerb::edit(const Draft& draft, const std
     auto text = draft.read(context.console);
     if (!text || yes_ || *text == original) return text;
     const auto broken = is_json_document(original) ? json_problem(*text) : std::nullopt;
-    if (!broken && !text->empty()) return text;
+    const bool is_empty = is_empty_text(*text);
+    if (!broken && !is_empty) return text;
     const std::string doubt =
-        text->empty() ? "the new value is empty" : "the value was valid JSON, but now " + *broken;
+        is_empty ? "the new value is empty" : "the value was valid JSON, but now " + *broken;
     if (!context.console.in_is_terminal)
       return std::unexpected(Failure{.cause = doubt + ", and --yes is not given"});
     print_warning(doubt + "; your text is in " + draft.path(), context);
@@ -209,12 +219,13 @@ ExitCode EditVerb::keep(const Draft& draft, const Found& original, Failure failu
   }
   if (failure.code != ExitCode::kUnknown) failure.cause += "; nothing was written";
   failure.cause += "; your text is in " + draft.path();
+  const std::string flags =
+      "--file " + printed_word(draft.path()) +
+      (present ? " --if-rev " + std::to_string(present->revision) : " --if-absent") +
+      (present && present->lease != 0 ? " --keep-lease" : "") +
+      (text && text->size() > kv::kValueBytes ? " --large" : "");
   failure.hint += std::string(failure.hint.empty() ? "" : "; ") +
-                  "to write it: " + own_command(context.options) + " put " + shell_word(key_) +
-                  " --file " + shell_word(draft.path()) +
-                  (present ? " --if-rev " + std::to_string(present->revision) : " --if-absent") +
-                  (present && present->lease != 0 ? " --keep-lease" : "") +
-                  (text && text->size() > kv::kValueBytes ? " --large" : "");
+                  "to write it: " + printed_command(context.options, "put", key_, flags);
   return report(failure, context);
 }
 

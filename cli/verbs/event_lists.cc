@@ -25,7 +25,12 @@ class EventLister {
     const auto recent = get(Target("/events").add("from", wish_.from).text());
     if (!recent) return std::unexpected(recent.error());
     if (!recent->contains("events")) return std::unexpected(foreign_reply("events"));
-    for (const Json& event : list_in(*recent, "events")) {
+    const auto& events = list_in(*recent, "events");
+    const std::uint64_t first_id = events.empty() ? 0 : number_in(events.front(), "id");
+    // Ids begin far above 1, which therefore asks for all that a server has.
+    if (wish_.from > 1 && first_id > wish_.from)
+      list_.gap = endpoint_ + " no longer has the events before id " + std::to_string(first_id);
+    for (const Json& event : events) {
       list_.next_id = number_in(event, "id") + 1;
       if (wish_.includes(event)) add(event);
     }
@@ -55,7 +60,7 @@ class EventLister {
 
   void add_recorded(std::uint64_t since_ms) {
     const auto fall_back = [this](const std::string& why) {
-      list_.gap = endpoint_ + why + "; showing up to 1,000 events since its last start";
+      list_.gap = endpoint_ + why + ", so only up to 1,000 events since its last start are shown";
     };
     std::uint64_t dropped = 0;
     for (bool more = true; more;) {
@@ -71,7 +76,7 @@ class EventLister {
     }
     if (dropped == 0) return;
     list_.gap = "the record of " + endpoint_ + " has dropped at least " + std::to_string(dropped) +
-                " of its events; see that server's log";
+                " of its events, which only that server's log has";
   }
 
   const std::string& endpoint_;
@@ -96,22 +101,17 @@ std::expected<EventList, Failure> list_events(const std::string& endpoint, const
   return EventLister(endpoint, wish, context).list();
 }
 
-std::vector<std::string> notes_on(const std::vector<EventList>& lists, std::size_t asked) {
-  std::vector<std::string> notes;
+std::string absent_members_text(const std::vector<EventList>& lists, std::size_t asked) {
   std::map<std::string, std::string> absent;
-  for (const EventList& list : lists) {
-    if (!list.gap.empty()) notes.push_back(list.gap);
-    absent.insert(list.peers.begin(), list.peers.end());
-  }
+  for (const EventList& list : lists) absent.insert(list.peers.begin(), list.peers.end());
   for (const EventList& list : lists) absent.erase(list.member);
   // A list without a name could be that of any member.
-  if (absent.empty() || std::ranges::count(lists, "", &EventList::member) > 0) return notes;
+  if (absent.empty() || std::ranges::count(lists, "", &EventList::member) > 0) return {};
   std::string names;
   for (const auto& [id, endpoint] : absent)
     names += (names.empty() ? "" : ", ") + id + (endpoint.empty() ? "" : " (" + endpoint + ")");
-  notes.push_back("the events of " + names + " are not shown" +
-                  (lists.size() == asked ? "; only --endpoints are asked" : ""));
-  return notes;
+  return "the events of " + names + " are not shown" +
+         (lists.size() == asked ? "; only --endpoints are asked" : "");
 }
 
 }  // namespace anchor::cli

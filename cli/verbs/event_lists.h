@@ -35,8 +35,8 @@ struct EventList {
 std::expected<EventList, Failure> list_events(const std::string& endpoint, const EventWish& wish,
                                               const Context& context);
 
-// Returns what the lists lack: parts of records, and whole members. `asked` is the number of
-// endpoints, with those that have failed.
-std::vector<std::string> notes_on(const std::vector<EventList>& lists, std::size_t asked);
+// Names the members that have no list; empty if there are none. `asked` is the number of endpoints,
+// with those that have failed.
+std::string absent_members_text(const std::vector<EventList>& lists, std::size_t asked);
 
 }  // namespace anchor::cli

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cli/backup/typed_time.h"
+#include "cli/command/allowance.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
 #include "cli/http/event_stream.h"
@@ -81,12 +82,14 @@ class EventsVerb final : public Verb {
                 "begin at this time, also before a restart: 12h, '2026-03-01 14:30'",
                 parse_events_since, wish_.since_ms)
         .excludes("--from");
+    partial_.declare(arguments, "accept that an endpoint does not answer, or lacks events");
   }
   ExitCode run(const Context& context) const override;
 
  private:
   bool follow_ = false;
   EventWish wish_;
+  Allowance partial_ = Allowance::partial();
 };
 
 // Forwards the events of one node to the merger until the merger is closed. Reconnects when the
@@ -104,11 +107,15 @@ class Follower {
                                    .take_body = [&](std::string_view bytes) {
                                      return !merger_.closed() && stream.feed(bytes);
                                    }};
-      // Errors other than a denial are ignored: 'anchorctl status' shows a node's state better.
+      // An outage is not reported: 'anchorctl status' shows a node's state better.
       const Duration timeout = context_.options.timeout;
       const auto reply = context_.client.ask(endpoint_, request, {timeout, timeout});
       if (auto denial = reply ? denial_in(endpoint_, *reply) : std::nullopt)
         return merger_.fail(*std::move(denial));
+      if (!reply && reply.error().other_cluster != raft::ClusterId()) {
+        return merger_.fail({ExitCode::kUnreachable, endpoint_ + ": " + reply.error().cause,
+                             "if that cluster is meant, start the command again"});
+      }
       std::this_thread::sleep_for(kPauseBeforeRetry);
     }
   }
@@ -154,11 +161,20 @@ ExitCode EventsVerb::run(const Context& context) const {
     const auto denial = std::ranges::find(failures, ExitCode::kDenied, &Failure::code);
     return report(denial == failures.end() ? failures[0] : *denial, context);
   }
-  // Print the other nodes' events even if a node is down: they are most useful then.
-  for (const Failure& failure : failures) {
-    print_note(failure.cause, context);
+  if (const std::string absent = absent_members_text(lists, answers.size()); !absent.empty())
+    print_note(absent, context);
+  // The other nodes' events were printed all the same: they are most useful when a node is down.
+  std::string lack;
+  const auto add_lack = [&lack](const std::string& more) {
+    if (!more.empty()) lack += (lack.empty() ? "events are missing: " : "; ") + more;
+  };
+  for (const Failure& failure : failures) add_lack(failure.cause);
+  for (const EventList& list : lists) add_lack(list.gap);
+  if (!lack.empty()) {
+    const Allowance partial{partial_.flag, partial_.is_given || follow_};
+    if (const auto accepted = partial.accept({ExitCode::kFailed, lack}, context); !accepted)
+      return report(accepted.error(), context);
   }
-  for (const std::string& note : notes_on(lists, answers.size())) print_note(note, context);
   if (!follow_) return ExitCode::kOk;
 
   EventMerger merger;

@@ -7,6 +7,7 @@
 #include "cli/backup/backup_source.h"
 #include "cli/files/new_directory.h"
 #include "cli/files/sink.h"
+#include "cli/formats/folder_scan.h"
 #include "cli/formats/key_files.h"
 #include "cli/formats/text_formats.h"
 #include "cli/snapshot/backup_download.h"
@@ -24,10 +25,11 @@ namespace anchor::cli {
 namespace {
 
 // Downloads a backup into memory.
-std::expected<storage::Snapshot, Failure> download_state(const Context& context) {
+std::expected<storage::Snapshot, Failure> download_state(const Allowance& stale,
+                                                         const Context& context) {
   storage::SnapshotReader reader;
   Sink sink([&reader](std::string_view bytes) { return reader.take(as_bytes(bytes)); });
-  const auto downloaded = download_backup(sink, context);
+  const auto downloaded = download_backup(sink, stale, context);
   if (!downloaded) return std::unexpected(downloaded.error());
   auto state = reader.finish();
   if (!state) return std::unexpected(Failure{ExitCode::kFailed, state.error().message});
@@ -56,49 +58,49 @@ std::expected<void, Failure> export_for_etcd(storage::Snapshot state, Sink& sink
 }
 
 using Exported = std::expected<void, Failure>;
-// Receives each key in ascending order, and the number of all keys.
+// Receives each key in ascending order, and the number of all keys. A key with a lease has no TTL
+// if that is unknown.
 using TakeKey = std::function<Exported(const ExportedKey&, std::uint64_t all)>;
 
-// Finds the TTLs of the leases of exported keys. A lease that has ended since the listed revision,
-// or that belongs to another user, gets the shortest TTL.
+// Finds the TTLs of a cluster's leases.
 class ExportedTtls {
  public:
-  explicit ExportedTtls(const Context& context) : context_(context) {}
+  // `is_past`: the keys are those of an earlier revision.
+  ExportedTtls(Client& client, bool is_past) : client_(client), is_past_(is_past) {}
 
+  // Returns zero if the lease belongs to another user, or has ended since an earlier revision.
   std::expected<std::uint64_t, Failure> ttl_ms(std::uint64_t lease) {
     if (lease == 0) return 0;
     if (ttls_ms_.empty()) {
-      auto ttls = lease_ttls_ms(context_.client);
+      auto ttls = lease_ttls_ms(client_);
       if (!ttls) return std::unexpected(ttls.error());
       ttls_ms_ = *std::move(ttls);
     }
-    const auto [found, unlisted] = ttls_ms_.try_emplace(lease, kv::kLeaseTtlLeast / 1ms);
-    if (!unlisted || !context_.options.security.has_credentials()) return found->second;
+    const auto [found, unlisted] = ttls_ms_.try_emplace(lease, 0);
+    if (!unlisted) return found->second;
     // The list has only the user's own leases.
-    const auto shown = ask_json(context_.client, {.target = "/lease/" + std::to_string(lease)});
+    const auto shown = ask_json(client_, {.target = "/lease/" + std::to_string(lease)});
     if (shown) {
       found->second = number_in(*shown, "ttl_ms");
-    } else if (shown.error().forbidden()) {
-      if (std::exchange(noted_, true)) return found->second;
-      print_note("keys with leases of other users are exported with a TTL of " +
-                     duration_text(kv::kLeaseTtlLeast),
-                 context_, "export as root to keep their TTLs");
-    } else if (shown.error().code != ExitCode::kNotFound) {
+    } else if (shown.error().code == ExitCode::kNotFound) {
+      // The key has expired during the export, so its copy should expire too.
+      if (!is_past_) found->second = kv::kLeaseTtlLeast / 1ms;
+    } else if (!shown.error().forbidden()) {
       return std::unexpected(shown.error());
     }
     return found->second;
   }
 
  private:
-  const Context& context_;
+  Client& client_;
+  const bool is_past_;
   std::map<std::uint64_t, std::uint64_t> ttls_ms_;
-  bool noted_ = false;
 };
 
 // Lists the keys of a running cluster, all at one revision.
 Exported list_cluster(const KeyPages::Query& query, const Context& context, const TakeKey& take) {
   KeyPages pages(context.client, query);
-  ExportedTtls ttls(context);
+  ExportedTtls ttls(context.client, query.read.revision.has_value());
   std::uint64_t all = 0;
   auto page = pages.next();
   for (; page && *page; page = pages.next()) {
@@ -118,8 +120,8 @@ Exported list_cluster(const KeyPages::Query& query, const Context& context, cons
     page.error().hint = "a backup may still have this revision: add --from URL";
   } else if (page.error().code == ExitCode::kFailed || page.error().code == ExitCode::kNoLeader) {
     page.error().hint =
-        "'anchorctl snapshot save FILE' and 'anchorctl export --from FILE' need neither a leader "
-        "nor a history";
+        "'anchorctl snapshot save FILE --allow-stale' and 'anchorctl export --from FILE' need "
+        "neither a leader nor a history";
   }
   return std::unexpected(page.error());
 }
@@ -139,8 +141,7 @@ Exported list_store(const kv::Store& store, const std::string& prefix,
     const kv::Item& item = *reader.peek();
     // A lease may have ended since an earlier revision.
     const auto lease = store.leases().find(item.lease());
-    const Duration ended_ttl = item.lease() == kv::LeaseId() ? Duration() : kv::kLeaseTtlLeast;
-    const std::uint64_t ttl_ms = (lease ? lease->ttl : ended_ttl) / 1ms;
+    const std::uint64_t ttl_ms = (lease ? lease->ttl : Duration()) / 1ms;
     const kv::PlainValue value(item);
     if (auto taken = take({item.key(), value.text(), item.lease().value(), ttl_ms}, all); !taken)
       return taken;
@@ -149,20 +150,27 @@ Exported list_store(const kv::Store& store, const std::string& prefix,
 }
 
 // Reads a snapshot file or a stopped server's directory.
-std::expected<storage::Snapshot, Failure> load_state(const std::string& path,
+std::expected<storage::Snapshot, Failure> load_state(const backup::SourceFlags& source,
                                                      const storage::ReplayStop& stop,
                                                      const Context& context) {
+  const std::string path = source.url.value_or("");
   if (std::error_code missing; !std::filesystem::is_directory(path, missing))
     return load_snapshot(path, context);
   const auto data = replay_directory(path, stop);
   if (!data)
     return std::unexpected(Failure{ExitCode::kLocalFile, path + ": " + data.error().message});
-  if (data->incomplete || data->diverged) {
-    return std::unexpected(
-        Failure{ExitCode::kLocalFile, path + ": " + data->damage.front(),
-                "'anchorctl recover --keep DIR' saves what can be read in a new directory"});
+  const char* hint = "'anchorctl recover --keep DIR' saves what can be read in a new directory";
+  if (data->diverged)
+    return std::unexpected(Failure{ExitCode::kLocalFile, path + ": " + data->damage.front(), hint});
+  // A chosen revision or entry is either reached, or refused below.
+  if (!data->gap.empty() && !stop.revision && !stop.before) {
+    const Failure lack{ExitCode::kLocalFile, path + " lacks later writes: " + data->gap, hint};
+    if (auto accepted = source.stale.accept(lack, context); !accepted)
+      return std::unexpected(accepted.error());
   }
-  for (const std::string& damage : data->damage) print_note(damage, context);
+  for (const std::string& damage : data->damage) {
+    if (damage != data->gap || stop.revision || stop.before) print_note(damage, context);
+  }
   const raft::Index last = data->applied_index;
   if (stop.before && !data->stopped_early()) return std::unexpected(beyond_log(*stop.before, last));
   if (stop.before) warn_of_dropped(*data, path, context);
@@ -184,6 +192,14 @@ std::expected<storage::Snapshot, Failure> load_state(const std::string& path,
   const storage::SnapshotMeta meta{
       data->cluster_id, {last, *data->log.term_at(last)}, members.index, members.configuration};
   return storage::Snapshot{meta, data->state, {}};
+}
+
+Failure unknown_ttl(std::string_view key) {
+  return {ExitCode::kFailed,
+          "the key " + in_quotes(key) +
+              " can be exported only without its TTL, so its copy would never expire: its lease "
+              "belongs to another user, or has ended since that revision",
+          "root sees the TTLs of all users; a backup (--from URL) has those of earlier revisions"};
 }
 
 // Returns whether `path` is `place`, or lies in that directory.
@@ -241,7 +257,9 @@ class ExportVerb final : public Verb {
     const Exported done = format_ == "dir"    ? write_files(context)
                           : format_ == "etcd" ? write_database(context)
                                               : write_text(context);
-    return done ? ExitCode::kOk : report(done.error(), context);
+    if (!done) return report(done.error(), context);
+    const Result<void> listed = format_ == "dir" ? list_exported_files(path_) : Result<void>();
+    return listed ? ExitCode::kOk : report(unwritable(listed.error()), context);
   }
 
  private:
@@ -253,9 +271,11 @@ class ExportVerb final : public Verb {
     std::error_code missing;
     return source_.url && std::filesystem::is_directory(*source_.url, missing) && !reads_backup();
   }
-  // Requires: --from is given.
-  std::expected<storage::Snapshot, Failure> load(const Context& context) const;
-  Exported for_each_key(const Context& context,
+  using State = std::optional<storage::Snapshot>;
+  // Returns nullopt without --from.
+  std::expected<State, Failure> load(const Context& context) const;
+  // Lists the state, or else the cluster.
+  Exported for_each_key(const State& state, const Context& context,
                         const std::function<Exported(const ExportedKey&)>& write) const;
   Exported write_text(const Context& context) const;
   Exported write_files(const Context& context) const;
@@ -270,45 +290,57 @@ class ExportVerb final : public Verb {
   bool exact_ = false;
 };
 
-std::expected<storage::Snapshot, Failure> ExportVerb::load(const Context& context) const {
+std::expected<ExportVerb::State, Failure> ExportVerb::load(const Context& context) const {
+  if (!source_.url) return State();
   storage::ReplayStop stop{.before = before_};
   if (point_.revision) stop.revision = kv::Revision(*point_.revision);
-  if (!reads_backup()) return load_state(source_.url.value_or(""), stop, context);
-  const auto source = backup::Source::open(source_, context);
+  if (!reads_backup()) {
+    auto state = load_state(source_, stop, context);
+    if (!state) return std::unexpected(state.error());
+    return State(*std::move(state));
+  }
+  const auto source = backup::Source::open(source_, context, point_);
   if (!source) return std::unexpected(source.error());
   auto replay = source->replay_to(point_);
   if (!replay) return std::unexpected(replay.error());
   print_note("exporting " + backup::describe_state(*replay), context);
   const storage::SnapshotMeta meta = replay->meta();
-  return storage::Snapshot{meta, std::move(*replay).take_store(), {}};
+  return State(storage::Snapshot{meta, std::move(*replay).take_store(), {}});
 }
 
-Exported ExportVerb::for_each_key(const Context& context,
+Exported ExportVerb::for_each_key(const State& state, const Context& context,
                                   const std::function<Exported(const ExportedKey&)>& write) const {
   ProgressBar bar(context);
   const bool draws = path_ != "-" || !context.console.out_is_terminal;
   std::uint64_t count = 0;
   std::uint64_t leased = 0;
-  const TakeKey take = [&](const ExportedKey& item, std::uint64_t all) {
+  std::uint64_t without_ttl = 0;
+  const bool keeps_leases = format() == "jsonl";
+  const TakeKey take = [&](ExportedKey item, std::uint64_t all) -> Exported {
     ++count;
     if (count % 1000 == 0 && draws && count <= all)
       bar.draw("export", static_cast<unsigned>(100 * count / all),
                grouped(count) + " of " + grouped(all) + " keys");
     if (item.lease != 0) ++leased;
+    if (keeps_leases && item.lease != 0 && item.ttl_ms == 0) {
+      bar.erase();
+      if (without_ttl++ == 0) {
+        if (auto accepted = source_.partial.accept(unknown_ttl(item.key), context); !accepted)
+          return accepted;
+      }
+      item.lease = 0;
+    }
     return write(item);
   };
-  Exported done;
-  if (source_.url) {
-    const auto state = load(context);
-    done = state ? list_store(state->store, prefix_, point_.revision, take)
-                 : std::unexpected(state.error());
-  } else {
-    done = list_cluster({.prefix = prefix_, .read = {.revision = point_.revision}}, context, take);
-  }
+  Exported done = state ? list_store(state->store, prefix_, point_.revision, take)
+                        : list_cluster({.prefix = prefix_, .read = {.revision = point_.revision}},
+                                       context, take);
   bar.erase();
   if (done && count == 0)
     print_note("found no keys with the prefix " + in_quotes(prefix_), context);
-  if (done && leased > 0 && format() != "jsonl")
+  if (done && without_ttl > 1)
+    print_warning(grouped(without_ttl) + " keys are exported without their leases", context);
+  if (done && leased > 0 && !keeps_leases)
     print_note("this format has no leases; keys that would no longer expire after an import: " +
                    grouped(leased),
                context, "--format jsonl keeps leases");
@@ -318,6 +350,8 @@ Exported ExportVerb::for_each_key(const Context& context,
 Exported ExportVerb::write_text(const Context& context) const {
   auto sink = Sink::open(path_, is_standard_output(path_), context.console);
   if (!sink) return std::unexpected(sink.error());
+  const auto state = load(context);
+  if (!state) return std::unexpected(state.error());
   std::string text;
   TextKeyWriter writer({format(), exact_}, text);
   const auto flush = [&] {
@@ -328,7 +362,7 @@ Exported ExportVerb::write_text(const Context& context) const {
     text.clear();
     return written;
   };
-  Exported listed = for_each_key(context, [&](const ExportedKey& item) -> Exported {
+  Exported listed = for_each_key(*state, context, [&](const ExportedKey& item) -> Exported {
     constexpr std::size_t kBufferBytes = 256 << 10;
     if (const auto added = writer.add(item); !added)
       return std::unexpected(Failure{ExitCode::kFailed, added.error().message});
@@ -349,9 +383,13 @@ Exported ExportVerb::write_text(const Context& context) const {
 }
 
 Exported ExportVerb::write_files(const Context& context) const {
+  if (auto vacant = check_vacant(path_); !vacant) return vacant;
+  // Signals wait while the directory is written, so the source is read first.
+  const auto state = load(context);
+  if (!state) return std::unexpected(state.error());
   return create_directory_with(
       path_, [&](const std::string& directory, const CheckSignals& check_signals) {
-        return for_each_key(context, [&](const ExportedKey& item) {
+        return for_each_key(*state, context, [&](const ExportedKey& item) {
           const Result<void> written = write_key_file(directory, item.key, item.value);
           return written ? check_signals() : std::unexpected(unwritable(written.error()));
         });
@@ -363,7 +401,10 @@ Exported ExportVerb::write_database(const Context& context) const {
     return std::unexpected(snapshot_on_terminal("give -o FILE"));
   auto sink = Sink::open(path_, is_standard_output(path_), context.console);
   if (!sink) return std::unexpected(sink.error());
-  auto state = source_.url ? load(context) : download_state(context);
+  auto loaded = load(context);
+  if (!loaded) return std::unexpected(loaded.error());
+  if (State& state = *loaded) return export_for_etcd(*std::move(state), *sink, context);
+  auto state = download_state(source_.stale, context);
   return state ? export_for_etcd(*std::move(state), *sink, context)
                : std::unexpected(state.error());
 }

@@ -49,7 +49,8 @@ std::string origin_text(const undo::HistoryEntry& entry) {
 void print_change(const undo::HistoryEntry& entry, bool by_lines, const Context& context) {
   const Console& console = context.console;
   console.out << (entry.deleted ? "delete  " : "put  ") << cell_text(entry.version.key, console);
-  const undo::ValuePair values{entry.replaced, entry.version.value};
+  undo::ValuePair values{.after = entry.version.value};
+  if (entry.replaced) values.before = entry.replaced->value;
   const bool has_lines = !entry.deleted && by_lines && values.has_lines();
   if (!entry.deleted && !has_lines)
     console.out << "  " << undo::value_cell(entry.version.value, values.before, console);
@@ -67,15 +68,15 @@ class HistoryVerb final : public Verb {
         "anchorctl history app/ --prefix --from s3://bucket/anchor --rev '14:00..14:30'"};
   }
   void declare(Arguments& arguments) override {
-    arguments.text("key", "KEY", "the key, or the prefix", selection_.key).required();
-    arguments.flag("--prefix", "all keys that begin with KEY", selection_.prefix);
+    arguments.text("key", "KEY", "the key, or the prefix", key_).required();
+    arguments.flag("--prefix", "all keys that begin with KEY", is_prefix_);
     arguments.parsed("--rev", "A..B", "only the changes after A, up to B; either may be left out",
                      undo::parse_period, period_);
     undo::declare_by_lines(arguments, by_lines_);
     source_.declare(arguments, "URL", kPastUrlHelp);
   }
   Result<void> check(const GlobalOptions&) const override {
-    if (selection_.key.empty() && !selection_.prefix) return failure("the key is empty");
+    if (key_.empty() && !is_prefix_) return failure("the key is empty");
     const backup::Point from = period_.from.value_or(backup::Point());
     if (period_.to.revision && from.revision > period_.to.revision)
       return failure("--rev: A is later than B");
@@ -85,7 +86,8 @@ class HistoryVerb final : public Verb {
   ExitCode run(const Context& context) const override;
 
  private:
-  undo::Selection selection_{.prefix = false};
+  std::string key_;
+  bool is_prefix_ = false;
   undo::Period period_;
   bool by_lines_ = false;
   backup::SourceFlags source_;
@@ -102,21 +104,22 @@ ExitCode HistoryVerb::run(const Context& context) const {
                         << (source_.url ? origin_text(entry) : "");
     print_change(entry, by_lines, context);
   };
+  const undo::Selection selection{key_, is_prefix_ ? undo::Reach::kPrefix : undo::Reach::kKey};
   std::expected<void, Failure> shown;
   if (!source_.url) {
-    shown = undo::history_in_cluster(selection_, period_, by_lines, context, print);
-  } else if (const auto source = backup::Source::open(source_, context)) {
-    shown = undo::history_in_backup(*source, selection_, period_, context, print);
+    shown = undo::history_in_cluster(selection, period_, by_lines, context, print);
+  } else if (const auto source = backup::Source::open(source_, context, period_.last_time())) {
+    shown = undo::history_in_backup(*source, selection, period_, context, print);
   } else {
     shown = std::unexpected(source.error());
   }
   if (!shown) return report(shown.error(), context);
   list.finish();
   if (count > 0) return ExitCode::kOk;
-  return report(Failure{ExitCode::kNotFound, "found no changes of " + in_quotes(selection_.key),
-                        !selection_.prefix ? "for all keys that begin with it, add --prefix"
-                        : source_.url      ? "'anchorctl backup list' shows what the backup covers"
-                                           : "a backup reaches further back: add --from URL"},
+  return report(Failure{ExitCode::kNotFound, "found no changes of " + in_quotes(key_),
+                        !is_prefix_   ? "for all keys that begin with it, add --prefix"
+                        : source_.url ? "'anchorctl backup list' shows what the backup covers"
+                                      : "a backup reaches further back: add --from URL"},
                 context);
 }
 
@@ -129,7 +132,8 @@ class DiffVerb final : public Verb {
             "anchorctl diff app/ --from /var/backups/anchor --rev 'yesterday 18:00..09:00'"};
   }
   void declare(Arguments& arguments) override {
-    arguments.text("prefix", "PREFIX", "compare only the keys with this prefix", selection_.key);
+    arguments.text("key", "KEY", "compare only this key and the folder KEY/", key_);
+    arguments.flag("--prefix", "all keys that begin with KEY", is_prefix_);
     arguments
         .parsed("--rev", "A..B", "the two revisions; without B, the newest", undo::parse_period,
                 period_)
@@ -148,8 +152,12 @@ class DiffVerb final : public Verb {
   using Sides = std::expected<std::pair<undo::KeysAt, undo::KeysAt>, Failure>;
   Sides sides_in_cluster(const backup::Point& from, const Context& context) const;
   Sides sides_in_backup(const backup::Point& from, const Context& context) const;
+  undo::Selection selection() const {
+    return {key_, is_prefix_ ? undo::Reach::kPrefix : undo::Reach::kFolder};
+  }
 
-  undo::Selection selection_;
+  std::string key_;
+  bool is_prefix_ = false;
   undo::Period period_;
   bool by_lines_ = false;
   backup::SourceFlags source_;
@@ -157,24 +165,24 @@ class DiffVerb final : public Verb {
 
 DiffVerb::Sides DiffVerb::sides_in_cluster(const backup::Point& from,
                                            const Context& context) const {
-  const auto before = undo::keys_in_cluster(context.client, selection_, from.revision);
+  const auto before = undo::keys_in_cluster(context.client, selection(), from.revision);
   if (!before) return std::unexpected(before.error());
-  const auto after = undo::keys_in_cluster(context.client, selection_, period_.to.revision);
+  const auto after = undo::keys_in_cluster(context.client, selection(), period_.to.revision);
   if (!after) return std::unexpected(after.error());
   return std::pair(*before, *after);
 }
 
 DiffVerb::Sides DiffVerb::sides_in_backup(const backup::Point& from, const Context& context) const {
-  const auto source = backup::Source::open(source_, context);
+  const auto source = backup::Source::open(source_, context, period_.last_time());
   if (!source) return std::unexpected(source.error());
   auto first = source->replay_to(from);
   if (!first) return std::unexpected(first.error());
-  const undo::KeysAt before = undo::keys_in_store(first->store(), selection_);
+  const undo::KeysAt before = undo::keys_in_store(first->store(), selection());
   const std::string first_text = backup::describe_state(*first);
   const auto second = source->replay_to(period_.to, *std::move(first));
   if (!second) return std::unexpected(second.error());
   print_note("comparing " + first_text + " with " + backup::describe_state(*second), context);
-  return std::pair(before, undo::keys_in_store(second->store(), selection_));
+  return std::pair(before, undo::keys_in_store(second->store(), selection()));
 }
 
 ExitCode DiffVerb::run(const Context& context) const {
@@ -195,7 +203,11 @@ ExitCode DiffVerb::run(const Context& context) const {
       });
   if (!compared) return report(compared.error(), context);
   list.finish();
-  if (!differs) print_note("no key differs", context);
+  if (!differs) {
+    print_note(
+        "no key differs", context,
+        selection().parts().size() > 1 ? "for all keys that begin with KEY, add --prefix" : "");
+  }
   return ExitCode::kOk;
 }
 

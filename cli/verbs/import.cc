@@ -3,13 +3,16 @@
 #include <optional>
 #include <sstream>
 
+#include "cli/config/source_folder.h"
 #include "cli/files/new_directory.h"
 #include "cli/formats/import_sources.h"
 #include "cli/http/answer.h"
+#include "cli/http/key_calls.h"
 #include "cli/snapshot/new_cluster.h"
 #include "cli/verbs/upload.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
+#include "io/http/percent_encoding.h"
 #include "io/storage/history_budget.h"
 
 namespace anchor::cli {
@@ -74,6 +77,8 @@ class ImportVerb final : public Verb {
                    renaming_.prefix);
     arguments.flag("--exact", "csv: keep apostrophes before cells that a spreadsheet would run",
                    sources_.exact);
+    config::declare_all_files(arguments, sources_.all_files);
+    partial_.declare(arguments, "import what an incomplete source has");
     arguments.flag("--if-absent", "never overwrite an existing key", options_.if_absent);
     arguments.flag("--dry-run", "print what would change, and write nothing", options_.dry_run);
     arguments.add("--into", "DIR",
@@ -108,6 +113,9 @@ class ImportVerb final : public Verb {
 
  private:
   Result<void> take_aliases(const std::string& list);
+  // Names the keys that files have in the cluster although they are left out.
+  void warn_of_published_files(const std::string& directory, const FolderScan& scan,
+                               const io::KeySet& keys, const Context& context) const;
   ExitCode write_directory(const io::KeySet& keys, const Context& context) const;
   ExitCode print_result(const io::KeySet& keys, const Uploaded& uploaded,
                         const Context& context) const;
@@ -116,6 +124,7 @@ class ImportVerb final : public Verb {
   io::KeySet::Renaming renaming_;
   UploadOptions options_;
   NewCluster cluster_{.directory = {}, .revision_gap = 0};
+  Allowance partial_ = Allowance::partial();
   bool without_users_ = false;
   std::optional<std::uint64_t> feature_level_;
 };
@@ -129,6 +138,33 @@ Result<void> ImportVerb::take_aliases(const std::string& list) {
                                         trimmed(part.substr(equals + 1)));
   }
   return {};
+}
+
+void ImportVerb::warn_of_published_files(const std::string& directory, const FolderScan& scan,
+                                         const io::KeySet& keys, const Context& context) const {
+  const auto& [strip, prefix] = renaming_;
+  for (const auto& [path, reason] : scan.left_out) {
+    std::error_code unknown;
+    const bool is_folder =
+        is_directory(std::filesystem::symlink_status(directory + "/" + path, unknown));
+    const std::string name = io::percent_decoded(path).value_or(path) + (is_folder ? "/" : "");
+    const std::string& longer = name.size() > strip.size() ? name : strip;
+    if (!longer.starts_with(name) || !longer.starts_with(strip) || (!is_folder && longer != name))
+      continue;
+    const std::string start = prefix + longer.substr(strip.size());
+    KeyPages pages(context.client, {.prefix = start, .exact = !is_folder, .keys_only = true});
+    // Keys that the user may not read are not named, and the upload reports other failures.
+    auto page = pages.next();
+    for (; page && *page; page = pages.next()) {
+      for (const Json& item : list_in(**page, "kvs")) {
+        const std::string key = bytes_in(item, "key", "key_encoding").value_or(start);
+        const std::string rest = (strip + key.substr(prefix.size())).substr(name.size());
+        const std::string file = is_folder ? path + "/" + rest : path;
+        if (!keys.keys().find(key)) config::warn_if_published(directory, file, key, context);
+      }
+    }
+    if (!page && !page.error().forbidden()) return;
+  }
 }
 
 ExitCode ImportVerb::write_directory(const io::KeySet& keys, const Context& context) const {
@@ -206,19 +242,25 @@ ExitCode ImportVerb::run(const Context& context) const {
   ProgressBar bar(context);
   bar.draw("import", 0, "reading");
   ImportSources sources = sources_;
-  sources.found_git = [&](const std::string& directory) {
-    bar.erase();
-    print_warning("the files of .git in " + directory +
-                      " become keys too. They have all earlier versions, and often a token, which "
-                      "you should then replace; 'anchorctl sync' leaves them out",
-                  context);
+  std::vector<std::pair<std::string, FolderScan>> folders;
+  sources.scanned = [&](const std::string& directory, const FolderScan& scan) {
+    folders.emplace_back(directory, scan);
   };
   const Result<void> read = read_sources(sources, context.console.in, keys);
   bar.erase();
   if (!read)
     return report({ExitCode::kLocalFile, read.error().message, "nothing was imported"}, context);
+  const auto whole =
+      config::accept_gaps({keys.gaps().begin(), keys.gaps().end()}, partial_, context);
+  if (!whole) return report(whole.error(), context);
+  for (const auto& [directory, scan] : folders) {
+    config::note_left_out(scan, context);
+    if (asks_servers()) warn_of_published_files(directory, scan, keys, context);
+  }
   if (keys.keys().empty()) keys.note("found no keys");
-  for (const std::string& note : keys.notes()) print_note(note, context);
+  for (const std::string& note : keys.notes()) {
+    if (!keys.gaps().contains(note)) print_note(note, context);
+  }
   if (asks_servers()) note_users_left_out(keys, context);
   return asks_servers() ? print_result(keys, upload(keys, options_, context), context)
                         : write_directory(keys, context);

@@ -8,6 +8,7 @@
 #include "cli/http/http_exchange.h"
 #include "cli/http/lease_calls.h"
 #include "cli/http/lease_keeper.h"
+#include "cli/verbs/incomplete_results.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "core/kv/types/limits.h"
@@ -107,8 +108,9 @@ class KeepAliveVerb final : public Verb {
       if (std::exchange(last, renewal).has_value() == renewal.has_value()) return;
       if (renewal) return print_note("the lease is renewed again", context);
       const Failure& failed = renewal.error();
-      if (failed.code == ExitCode::kNotFound || failed.denied_permanently()) return;
-      print_note(failed.cause + "; trying again", context);
+      if (failed.code == ExitCode::kNotFound || failed.denied_finally()) return;
+      print_note(failed.cause + "; trying again", context,
+                 failed.met_other_cluster() ? failed.hint : "");
     };
     ClientOptions options = client_options(context.options, context.console);
     options.note = nullptr;
@@ -117,7 +119,7 @@ class KeepAliveVerb final : public Verb {
     keeper.learn_endpoints();
     if (const auto started = keeper.start(); !started) return started.error();
     keeper.join();
-    if (keeper.denied()) return last.error();
+    if (!last && (keeper.denied() || keeper.replaced())) return last.error();
     return {ExitCode::kNotFound, "the lease has expired or was revoked",
             "'anchorctl lease grant' grants a new lease"};
   }
@@ -129,7 +131,7 @@ class KeepAliveVerb final : public Verb {
 class LeaseListVerb final : public Verb {
  public:
   VerbHelp help() const override {
-    return {"lease list", "show all leases", "anchorctl lease list"};
+    return {"lease list", "show the leases that you may use", "anchorctl lease list"};
   }
   ExitCode run(const Context& context) const override {
     return print_answer(
@@ -152,26 +154,32 @@ class ShowVerb final : public Verb {
     return {"lease show", "show the remaining time and the keys of a lease",
             "anchorctl lease show 77"};
   }
-  void declare(Arguments& arguments) override { declare_id(arguments, id_); }
+  void declare(Arguments& arguments) override {
+    declare_id(arguments, id_);
+    partial_.declare(arguments, "exit with 0 although the lease has more keys than are shown");
+  }
   ExitCode run(const Context& context) const override {
-    return print_answer(
-        ask_json(context.client, {.target = "/lease/" + std::to_string(id_)}), context,
-        [&](const Json& lease) {
-          std::vector<std::vector<Cell>> rows{
-              {{"id"}, {std::to_string(number_in(lease, "id"))}},
-              {{"ttl"}, {milliseconds_text(number_in(lease, "ttl_ms"))}},
-              {{"remaining"}, {milliseconds_text(number_in(lease, "remaining_ms"))}}};
-          for (const Json& key : list_in(lease, "keys")) {
-            const auto bytes =
-                key.is_string() ? key.get<std::string>() : bytes_in(key, "key", "key_encoding");
-            rows.push_back({{"key"}, {cell_text(bytes.value_or("?"), context.console)}});
-          }
-          print_table(rows, context);
-        });
+    const auto answer = ask_json(context.client, {.target = "/lease/" + std::to_string(id_)});
+    const ExitCode code = print_answer(answer, context, [&](const Json& lease) {
+      std::vector<std::vector<Cell>> rows{
+          {{"id"}, {std::to_string(number_in(lease, "id"))}},
+          {{"ttl"}, {milliseconds_text(number_in(lease, "ttl_ms"))}},
+          {{"remaining"}, {milliseconds_text(number_in(lease, "remaining_ms"))}}};
+      for (const Json& key : list_in(lease, "keys")) {
+        const auto bytes =
+            key.is_string() ? key.get<std::string>() : bytes_in(key, "key", "key_encoding");
+        rows.push_back({{"key"}, {cell_text(bytes.value_or("?"), context.console)}});
+      }
+      print_table(rows, context);
+    });
+    if (code != ExitCode::kOk || answer->value("more", Json(false)) != true) return code;
+    return exit_code_for("the lease has further keys, which the server does not list", partial_,
+                         context);
   }
 
  private:
   std::uint64_t id_ = 0;
+  Allowance partial_ = Allowance::partial();
 };
 
 class OpenVerb final : public Verb {

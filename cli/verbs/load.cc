@@ -5,6 +5,7 @@
 #include "cli/backup/backup_source.h"
 #include "cli/http/answer.h"
 #include "cli/snapshot/backup_file.h"
+#include "cli/verbs/incomplete_results.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "io/http/usage_json.h"
@@ -30,20 +31,22 @@ class ClientsVerb final : public Verb {
     return {"clients", "show who loads the cluster now, over all servers",
             "anchorctl clients                          the heaviest client comes first"};
   }
+  void declare(Arguments& arguments) override {
+    partial_.declare(arguments, "exit with 0 although the clients of some servers are missing");
+  }
   ExitCode run(const Context& context) const override {
     const auto answer = ask_for_load("/clients", context);
     if (!answer) return report(answer.error(), context);
     const auto loads = monitor::parse_clients(answer->dump());
     if (!loads) return report(foreign_reply("clients"), context);
+    std::string lack;
     for (const Json& id : list_in(*answer, "missing")) {
-      if (!id.is_string()) continue;
-      print_note("the clients of " + printable(id.get<std::string>()) +
-                     " are missing: it does not answer, or has an older version",
-                 context);
+      if (id.is_string()) lack += (lack.empty() ? "" : ", ") + id.get<std::string>();
     }
+    if (!lack.empty()) lack = "these servers have not reported their clients: " + lack;
     if (context.options.format == OutputFormat::kJson) {
       print_json(*answer, context);
-      return ExitCode::kOk;
+      return exit_code_for(lack, partial_, context);
     }
     std::vector<std::vector<Cell>> rows;
     for (const std::vector<std::string>& texts : monitor::client_rows(*loads)) {
@@ -54,8 +57,11 @@ class ClientsVerb final : public Verb {
       }
     }
     print_table(rows, context);
-    return ExitCode::kOk;
+    return exit_code_for(lack, partial_, context);
   }
+
+ private:
+  Allowance partial_ = Allowance::partial();
 };
 
 std::vector<Cell> usage_row(const Json& folder, std::string name) {

@@ -1,26 +1,19 @@
-#include <poll.h>
-#include <sys/eventfd.h>
-
 #include <algorithm>
-#include <array>
-#include <cerrno>
 #include <chrono>
-#include <csignal>
 #include <cstdint>
 #include <string>
 
+#include "cli/command/child_environment.h"
 #include "cli/command/connection_options.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
 #include "cli/http/http_exchange.h"
 #include "cli/http/lease_calls.h"
 #include "cli/http/lease_keeper.h"
-#include "cli/process/child_process.h"
-#include "cli/process/guarded_command.h"
-#include "cli/process/signal_queue.h"
+#include "cli/process/mailbox.h"
+#include "cli/process/wrapper.h"
 #include "cli/verbs/held_locks.h"
 #include "cli/verbs/verbs.h"
-#include "core/base/assert.h"
 #include "core/base/text.h"
 #include "core/kv/types/limits.h"
 #include "io/text/json_bytes.h"
@@ -29,7 +22,16 @@ namespace anchor::cli {
 namespace {
 
 Failure lost(const LeaseKeeper& keeper, const std::string& consequence) {
-  if (keeper.denied()) {
+  if (keeper.replaced()) {
+    return {ExitCode::kFailed, "the lock was lost, and " + consequence,
+            "a restored or recovered cluster has taken the place of the one that granted it"};
+  }
+  const LeaseKeeper::Renewal last = keeper.last();
+  if (!last && last.error().met_other_cluster()) {
+    return {ExitCode::kFailed, "the lock was lost, and " + consequence + ": " + last.error().cause,
+            last.error().hint};
+  }
+  if (!last && last.error().denied_permanently()) {
     return {ExitCode::kDenied, "the renewal of the lock was denied, and " + consequence,
             "the credentials were revoked, or access control was switched on"};
   }
@@ -38,46 +40,42 @@ Failure lost(const LeaseKeeper& keeper, const std::string& consequence) {
                          : "a longer --ttl survives longer interruptions"};
 }
 
-Failure unguarded() {
-  return {ExitCode::kFailed,
-          "the process that guards the command was killed; the command may still run",
-          "the lock is not released: it expires after its --ttl"};
-}
+// How a command under a lock has ended.
+struct LockedRun {
+  std::expected<int, Failure> code;
+  // False if the lock is lost already, or if processes of the command may still run.
+  bool releases = true;
+};
 
-// Runs a command, and ends it if the lock is lost. Returns the command's exit code. `renewals` is
-// an eventfd that counts the keeper's attempts.
-std::expected<int, Failure> run_while_locked(const ChildOptions& options, LeaseKeeper& keeper,
-                                             const Descriptor& renewals, const SignalQueue& signals,
-                                             Duration grace) {
+// Runs a command, and ends it if the lock is lost. `renewals` wakes after each of the keeper's
+// attempts.
+LockedRun run_while_locked(Wrapper& wrapper, const ChildOptions& options, LeaseKeeper& keeper,
+                           Mailbox& renewals, Duration grace) {
   std::optional<int> signal;
   const auto interrupted = [&] {
-    if (!signal) signal = signals.ending_signal();
+    for (const int number : wrapper.take_signals()) {
+      if (ends_by_default(number)) signal = number;
+    }
     return signal.has_value();
   };
   const auto renewed = keeper.renew_first(interrupted);
-  if (interrupted()) return 128 + *signal;
+  if (interrupted()) return {128 + signal.value_or(0)};
   if (!renewed || !keeper.lasts())
-    return std::unexpected(lost(keeper, "the command was not started"));
-  const auto command = GuardedCommand::start(options, grace, keeper.lasts_until());
-  if (!command) return std::unexpected(cannot_run(command.error()));
-  // The thread starts after the fork. Without it, the command ends when the lock expires.
-  const auto started = keeper.start();
-  std::array<pollfd, 3> events{{{.fd = command->descriptor(), .events = POLLIN, .revents = 0},
-                                {.fd = signals.descriptor(), .events = POLLIN, .revents = 0},
-                                {.fd = renewals.number(), .events = POLLIN, .revents = 0}}};
-  while (events[0].revents == 0) {
-    while (::poll(events.data(), events.size(), -1) < 0) ANCHOR_ASSERT(errno == EINTR);
-    if (events[1].revents != 0) command->forward(signals.next());
-    if (eventfd_t count = 0; ::eventfd_read(renewals.number(), &count) == 0) {
-      command->run_until(keeper.lasts_until());
-    }
+    return {std::unexpected(lost(keeper, "the command was not started")), false};
+  auto started = keeper.start();
+  if (started) started = wrapper.start(options, {.grace = grace, .end = keeper.lasts_until()});
+  if (!started) return {std::unexpected(started.error())};
+  while (wrapper.attend({renewals.descriptor()})) {
+    renewals.take();
+    wrapper.run_until(keeper.lasts_until());
   }
-  const auto code = command->wait();
-  if (command->ran_out_of_time()) {
-    return std::unexpected(started ? lost(keeper, "the command was ended") : started.error());
+  auto end = wrapper.end();
+  if (!end) {
+    end.error().hint = "the lock is not released: it expires after its --ttl";
+    return {std::unexpected(end.error()), false};
   }
-  if (!code) return std::unexpected(unguarded());
-  return *code;
+  if (end->ran_out_of_time) return {std::unexpected(lost(keeper, "the command was ended")), false};
+  return {end->code};
 }
 
 class LockVerb final : public Verb {
@@ -106,6 +104,7 @@ class LockVerb final : public Verb {
     arguments.number("-E,--conflict-exit-code",
                      "the exit code if the lock is still held after --wait (default 4)",
                      {.high = 255}, conflict_exit_code_);
+    arguments.flag("--pass-credentials", kPassCredentialsHelp, passes_credentials_);
   }
   Result<void> check(const GlobalOptions&) const override {
     if (name_.empty()) return failure("the name is empty");
@@ -128,6 +127,7 @@ class LockVerb final : public Verb {
   Duration ttl_ = 30s;
   Duration wait_ = std::chrono::hours(1);
   std::uint64_t conflict_exit_code_ = static_cast<std::uint64_t>(ExitCode::kConditionFailed);
+  bool passes_credentials_ = false;
 };
 
 ExitCode LockVerb::list(const Context& context) {
@@ -174,6 +174,7 @@ ExitCode LockVerb::list(const Context& context) {
 }
 
 ExitCode LockVerb::run_command(const Context& context) const {
+  Wrapper wrapper(context.console.out, context.console.error);
   context.client.learn_endpoints(context.options.timeout / 4);
   const auto waiting = [&] { print_note("another client has the lock; waiting", context); };
   const auto answer =
@@ -184,26 +185,20 @@ ExitCode LockVerb::run_command(const Context& context) const {
   }
   const std::uint64_t token = number_in(*answer, "token");
 
-  const SignalQueue signals(forwarded_signals());
-  const auto code = [&] {
-    const Descriptor renewals(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
-    ANCHOR_ASSERT(renewals.number() >= 0);
-    const auto count = [&](const LeaseKeeper::Renewal&) { ::eventfd_write(renewals.number(), 1); };
+  wrapper.hold_signals();
+  const auto [code, releases] = [&] {
+    Mailbox renewals;
+    const auto wake = [&](const LeaseKeeper::Renewal&) { renewals.wake(); };
     LeaseKeeper keeper(client_options(context.options, context.console),
-                       {.lease = number_in(*answer, "lease"), .ttl = ttl_, .attempted = count});
+                       {.lease = number_in(*answer, "lease"), .ttl = ttl_, .attempted = wake});
     keeper.learn_endpoints();
-    const ChildOptions options{
-        .command = command_,
-        .variables = child_variables(
-            context.options,
-            {{"ANCHOR_LOCK_NAME", name_}, {"ANCHOR_LOCK_TOKEN", std::to_string(token)}})};
-    context.console.out.flush();
-    return run_while_locked(options, keeper, renewals, signals, std::min<Duration>(ttl_ / 6, 5s));
+    const ChildOptions options = script_options(
+        command_, {{"ANCHOR_LOCK_NAME", name_}, {"ANCHOR_LOCK_TOKEN", std::to_string(token)}},
+        passes_credentials_, context.options);
+    return run_while_locked(wrapper, options, keeper, renewals, std::min<Duration>(ttl_ / 6, 5s));
   }();
-  if (code || code.error().code == ExitCode::kLocalFile) {
-    // If this request fails, the lock expires.
-    static_cast<void>(context.client.send(lock_release(name_, token)));
-  }
+  // If this request fails, the lock expires.
+  if (releases) static_cast<void>(context.client.send(lock_release(name_, token)));
   return code ? static_cast<ExitCode>(*code) : report(code.error(), context);
 }
 

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "cli/command/allowance.h"
 #include "cli/snapshot/entry_listing.h"
 #include "cli/verbs/verbs.h"
 #include "core/storage/salvage.h"
@@ -29,6 +30,7 @@ class LogVerb final : public Verb {
     arguments.number("--from", "begin with this index (default: list the last entries)", {}, from_);
     arguments.number("--limit", "maximum number of entries (default 100; with --from, all)",
                      {.low = 1}, limit_);
+    partial_.declare(arguments, "accept that entries are damaged, or only in the snapshot");
   }
   Result<void> check(const GlobalOptions&) const override {
     if (path_.empty()) return failure("the name of the directory is empty");
@@ -36,20 +38,24 @@ class LogVerb final : public Verb {
   }
   bool asks_servers() const override { return false; }
   ExitCode run(const Context& context) const override {
-    const Result<void> listed = list(context);
-    if (listed) return ExitCode::kOk;
-    return report({ExitCode::kLocalFile, path_ + ": " + listed.error().message}, context);
+    const Result<std::string> lack = list(context);
+    if (!lack) return report({ExitCode::kLocalFile, path_ + ": " + lack.error().message}, context);
+    if (lack->empty()) return ExitCode::kOk;
+    const auto accepted = partial_.accept({ExitCode::kFailed, *lack}, context);
+    return accepted ? ExitCode::kOk : report(accepted.error(), context);
   }
 
  private:
-  Result<void> list(const Context& context) const;
+  // Returns which of the wanted entries were not listed; empty if all were.
+  Result<std::string> list(const Context& context) const;
 
   std::string path_;
   std::optional<std::uint64_t> from_;
   std::optional<std::uint64_t> limit_;
+  Allowance partial_ = Allowance::partial();
 };
 
-Result<void> LogVerb::list(const Context& context) const {
+Result<std::string> LogVerb::list(const Context& context) const {
   auto member = io::StoppedMember::open(path_);
   if (!member) return std::unexpected(member.error());
   // Applies no entry, since one may crash the process.
@@ -66,7 +72,7 @@ Result<void> LogVerb::list(const Context& context) const {
   const std::uint64_t end = data.log.last().index.next().value();
   const raft::Index first(from_.value_or(end - std::min(end, left)));
   std::vector<std::vector<Cell>> rows;
-  Result<void> read =
+  const Result<void> read =
       storage::read_entries(data, member->stored.records, first, [&](const raft::Entry& entry) {
         const Json described = log_entry_json(entry, data);
         if (context.options.format == OutputFormat::kJson) {
@@ -79,7 +85,13 @@ Result<void> LogVerb::list(const Context& context) const {
         return --left > 0;
       });
   print_table(rows, context);
-  return read;
+  if (!read) return std::unexpected(read.error());
+  const raft::Index base = data.log.base().index;
+  if (from_ && std::max(first, raft::Index(1)) <= base)
+    return "the entries up to " + std::to_string(base.value()) + " are no longer in the log";
+  if (data.incomplete && (!from_ || left > 0))
+    return "the log is damaged, so the entries from " + std::to_string(end) + " on are not listed";
+  return std::string();
 }
 
 }  // namespace

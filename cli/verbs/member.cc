@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "cli/http/client.h"
 #include "cli/http/endpoint.h"
 #include "cli/verbs/cluster_view.h"
+#include "cli/verbs/incomplete_results.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/released_texts.h"
 #include "io/monitor/answers.h"
@@ -102,7 +104,10 @@ class MemberListVerb final : public Verb {
     return {"member list", "show the members",
             "anchorctl member list                      also shows a change in progress"};
   }
+  void declare(Arguments& arguments) override { stale_.declare(arguments, kOwnStateHelp); }
   ExitCode run(const Context& context) const override {
+    if (const auto current = await_current_state(stale_, context); !current)
+      return report(current.error(), context);
     const auto answer = ask_json(context.client, {.target = "/members"});
     if (!answer) return report(answer.error(), context);
     if (list_in(*answer, "members").empty()) {
@@ -115,6 +120,9 @@ class MemberListVerb final : public Verb {
     }
     return ExitCode::kOk;
   }
+
+ private:
+  Allowance stale_ = Allowance::stale();
 };
 
 class AddVerb final : public Verb {
@@ -187,6 +195,9 @@ bool AddVerb::removed_server_runs(const Context& context) const {
 }
 
 ExitCode AddVerb::run(const Context& context) const {
+  // An old list may lack a member with this id, which the request would then move.
+  if (const auto current = await_current_state(context.client); !current)
+    return report(current.error(), context);
   const auto answer = ask_json(context.client, {.target = "/members"});
   if (!answer) return report(answer.error(), context);
   const Json& members = list_in(*answer, "members");
@@ -265,14 +276,18 @@ class TransferVerb final : public Verb {
   void declare(Arguments& arguments) override {
     arguments.text("id", "ID", "the new leader (default: the best prepared voter)", id_);
   }
+  Result<void> check(const GlobalOptions&) const override {
+    if (id_ == "") return failure("the id is empty; without one, the best prepared voter leads");
+    return {};
+  }
   ExitCode run(const Context& context) const override {
     Json body = Json::object();
-    if (!id_.empty()) body["to"] = id_;
+    if (id_) body["to"] = *id_;
     return make_change({"/transfer", std::move(body), ""}, context);
   }
 
  private:
-  std::string id_;
+  std::optional<std::string> id_;
 };
 
 }  // namespace

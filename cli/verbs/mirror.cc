@@ -4,14 +4,16 @@
 #include <cerrno>
 #include <charconv>
 #include <chrono>
-#include <csignal>
 #include <filesystem>
+#include <memory>
 #include <utility>
 
-#include "cli/command/connection_options.h"
+#include "cli/command/allowance.h"
+#include "cli/command/child_environment.h"
 #include "cli/config/followed_prefix.h"
+#include "cli/config/mirror_cleaner.h"
 #include "cli/config/mirror_folder.h"
-#include "cli/process/guarded_command.h"
+#include "cli/process/wrapper.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 
@@ -28,114 +30,172 @@ Result<mode_t> parse_file_mode(const std::string& text) {
 }
 
 struct MirrorOptions {
-  std::string prefix;
+  config::MirrorUse use;
   std::string folder;
   std::vector<std::string> command;
-  mode_t mode = io::kOwnerOnly;
   Duration settle_time = config::kUsualSettleTime;
+  Allowance partial = Allowance::partial();
   bool allows_empty = false;
   bool passes_credentials = false;
 };
+
+Failure keys_left_out(const std::vector<config::UnusedKey>& keys) {
+  return {.cause = "not every key can be a file: " + config::describe(keys),
+          .hint = "no file was changed; rename or delete such keys"};
+}
+
+Failure folder_failure(const Error& error) {
+  const bool is_from_system = error.error_number != 0 && error.kind != Error::Kind::kMissing;
+  return is_from_system ? unwritable(error) : Failure{ExitCode::kLocalFile, error.message};
+}
 
 // A signal may end the process at any time, since the folder is always in order.
 class Mirror {
  public:
   // The options and the context must outlive this object.
-  Mirror(const MirrorOptions& options, config::MirrorFolder folder, const Context& context)
+  Mirror(const MirrorOptions& options, Wrapper& wrapper, const Context& context)
       : options_(options),
+        wrapper_(wrapper),
         context_(context),
-        folder_(std::move(folder)),
-        keys_(options.prefix, options.settle_time, context) {}
+        keys_(options.use.prefix, options.settle_time, context),
+        known_turns_(config::MirrorFolder::turns_in(options.folder)) {}
+  ~Mirror() {
+    if (!cleaner_) return;
+    // Without a running mirror, nothing would delete the earlier files later.
+    if (!options_.use.once || !folder().lock().has_running_mirror()) cleaner_->finish();
+    print_warnings();
+    if (options_.use.once) folder().remove_if_unused();
+  }
+  Mirror(const Mirror&) = delete;
+  Mirror& operator=(const Mirror&) = delete;
 
   // Returns the exit code of the command.
   std::expected<int, Failure> run_once() {
-    const auto state = keys_.load();
-    if (!state) return std::unexpected(state.error());
-    auto code = deliver(**state);
-    prune(kEarlierKeptFor);
-    return code;
+    if (const auto loaded = load(); !loaded) return std::unexpected(loaded.error());
+    if (const auto files = wanted_files(); !files) return std::unexpected(files.error());
+    if (const auto opened = open(); !opened) return std::unexpected(opened.error());
+    return deliver();
   }
 
   Failure run_forever() {
+    // The interval at which the mirror looks for the work of a `mirror --once`.
+    constexpr int kLookMs = 1000;
+    if (const auto opened = open(); !opened) return opened.error();
     if (const auto started = keys_.start(); !started) return started.error();
     while (true) {
       pollfd event{.fd = keys_.descriptor(), .events = POLLIN, .revents = 0};
-      ::poll(&event, 1, timeout_ms());
+      const int for_keys = keys_.timeout_ms();
+      ::poll(&event, 1, for_keys < 0 ? kLookMs : std::min(for_keys, kLookMs));
+      print_warnings();
       const auto state = keys_.take();
       if (!state) return state.error();
-      if (*state) undelivered_ = *state;
-      const bool is_due = due_ && Clock::now() >= *due_;
-      if (undelivered_ && (*state || is_due)) {
-        if (const auto failed = try_to_deliver()) return *failed;
-      } else if (is_due) {
-        prune(kEarlierKeptFor);
-        due_ = folder_.has_earlier() ? std::optional(Clock::now() + kEarlierKeptFor) : std::nullopt;
-      }
+      if (*state) state_ = *state;
+      const bool is_due = retry_at_ ? Clock::now() >= *retry_at_ : is_overtaken();
+      if (!state_ || (!*state && !is_due)) continue;
+      if (const auto failed = try_to_deliver()) return *failed;
+      wrapper_.release_signals([&] { cleaner_->prune({}); });
     }
   }
 
  private:
   using Clock = std::chrono::steady_clock;
 
-  // A reader that has entered a generation has this long to finish with it.
-  static constexpr Duration kEarlierKeptFor = std::chrono::minutes(1);
-  static constexpr Duration kPauseAfterFailure = 5s;
+  struct Written {
+    std::uint64_t generation = 0;
+    std::size_t files = 0;
+  };
 
-  int timeout_ms() const {
-    const int for_keys = keys_.timeout_ms();
-    if (!due_) return for_keys;
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(*due_ - Clock::now());
-    const auto own = static_cast<int>(std::max<std::int64_t>(left.count(), 0));
-    return for_keys < 0 ? own : std::min(own, for_keys);
+  const config::MirrorFolder& folder() const { return *folder_; }
+  // Returns whether another mirror may have delivered a newer state than this one's.
+  bool is_overtaken() const { return folder().lock().turns() != known_turns_; }
+
+  std::expected<void, Failure> open() {
+    auto opened = config::MirrorFolder::open(options_.folder, options_.use);
+    if (!opened) return std::unexpected(folder_failure(opened.error()));
+    folder_ = std::make_unique<config::MirrorFolder>(*std::move(opened));
+    if (const std::string problem = folder().access_problem(); !problem.empty())
+      print_warning(problem, context_);
+    cleaner_ = std::make_unique<config::MirrorCleaner>(folder());
+    return cleaner_->start();
+  }
+
+  std::expected<void, Failure> load() {
+    auto state = keys_.load();
+    if (!state) return std::unexpected(state.error());
+    state_ = *std::move(state);
+    return {};
   }
 
   // Returns the failure that ends the mirror. Until it has worked once, any local failure does.
   std::optional<Failure> try_to_deliver() {
-    const auto delivered = deliver(*undelivered_);
+    constexpr Duration kPauseAfterFailure = 5s;
+    const auto delivered = deliver();
     const bool is_local = !delivered && delivered.error().code == ExitCode::kLocalFile;
-    if (is_local && (!has_worked_ || is_folder_lost_)) return delivered.error();
+    if (is_local && (!has_worked_ || !folder().check_place())) return delivered.error();
     has_worked_ |= delivered.has_value();
+    const bool retries = is_local || (!delivered && delivered.error().code != ExitCode::kNotFound);
+    retry_at_ = retries ? std::optional(Clock::now() + kPauseAfterFailure) : std::nullopt;
     const std::string trouble = delivered ? "" : delivered.error().cause;
     if (std::exchange(trouble_, trouble) != trouble && !delivered) {
-      print_warning(trouble + (is_local              ? "; will try again"
-                               : folder_.has_files() ? "; the last files stay"
-                                                     : "; waiting for keys"),
+      print_warning(trouble + (retries                ? "; will try again"
+                               : folder().has_files() ? "; the last files stay"
+                                                      : "; waiting for keys"),
                     context_);
     }
-    if (!is_local) undelivered_.reset();
-    prune(kEarlierKeptFor);
-    due_ = Clock::now() + (is_local ? kPauseAfterFailure : kEarlierKeptFor);
     return std::nullopt;
   }
 
   // Writes the files, and runs the command unless it knows them. Returns its exit code.
-  std::expected<int, Failure> deliver(const ViewState& state) {
-    std::vector<config::UnusedKey> unused;
-    const config::Files files = config::files_of(state, options_.prefix, unused);
-    keys_.warn_of(unused);
-    if (files.empty() && !options_.allows_empty) {
-      return std::unexpected(Failure{ExitCode::kNotFound,
-                                     "found no files below " + in_quotes(options_.prefix),
-                                     "check the prefix with 'anchorctl ls', or add --allow-empty"});
-    }
-    auto changed = folder_.publish(files);
-    if (!changed &&
-        (changed.error().error_number == ENOSPC || changed.error().error_number == EDQUOT)) {
-      prune({});
-      changed = folder_.publish(files);
-    }
-    if (!changed) {
-      is_folder_lost_ = changed.error().kind == Error::Kind::kMissing;
-      return std::unexpected(is_folder_lost_
-                                 ? Failure{ExitCode::kLocalFile, changed.error().message}
-                                 : unwritable(changed.error()));
-    }
-    if (!*changed && has_announced_) return 0;
-    has_announced_ = false;
-    announce(state.revision, files.size());
-    auto code = options_.command.empty() ? 0 : run_command(state.revision);
-    has_announced_ = code.has_value();
+  std::expected<int, Failure> deliver() {
+    const auto written = write();
+    if (!written) return std::unexpected(written.error());
+    if (written->generation == announced_) return 0;
+    announce(state_->revision, written->files);
+    auto code = options_.command.empty() ? 0 : run_command(state_->revision);
+    announced_ = code ? written->generation : 0;
     return code;
+  }
+
+  // The turn ends before the command starts, because that may run `mirror --once` itself.
+  std::expected<Written, Failure> write() {
+    if (const auto placed = folder().check_place(); !placed)
+      return std::unexpected(folder_failure(placed.error()));
+    const auto turn = folder().lock().take_turn();
+    if (!turn) return std::unexpected(folder_failure(turn.error()));
+    if (is_overtaken()) {
+      if (const auto loaded = load(); !loaded) return std::unexpected(loaded.error());
+    }
+    const auto turns = with_room([&] { return folder().lock().count(*turn); });
+    if (!turns) return std::unexpected(folder_failure(turns.error()));
+    known_turns_ = *turns;
+    const auto files = wanted_files();
+    if (!files) return std::unexpected(files.error());
+    const auto generation = with_room([&] { return folder().publish(*files); });
+    if (!generation) return std::unexpected(folder_failure(generation.error()));
+    return Written{*generation, files->size()};
+  }
+
+  // If the disk is full, deletes the earlier generations and tries again.
+  template <typename Write>
+  Result<std::uint64_t> with_room(Write attempt) {
+    auto result = attempt();
+    const int error = result ? 0 : result.error().error_number;
+    if (error != ENOSPC && error != EDQUOT) return result;
+    cleaner_->prune({});
+    return attempt();
+  }
+
+  // Returns the files for `state_`, which they point into.
+  std::expected<config::Files, Failure> wanted_files() {
+    std::vector<config::UnusedKey> unused;
+    config::Files files = config::files_of(*state_, options_.use.prefix, unused);
+    if (!unused.empty() && options_.use.once && !options_.partial.is_given)
+      return std::unexpected(options_.partial.accept(keys_left_out(unused), context_).error());
+    keys_.warn_of(unused);
+    if (!files.empty() || options_.allows_empty) return files;
+    return std::unexpected(Failure{ExitCode::kNotFound,
+                                   "found no files below " + in_quotes(options_.use.prefix),
+                                   "check the prefix with 'anchorctl ls', or add --allow-empty"});
   }
 
   void announce(std::uint64_t revision, std::size_t count) const {
@@ -149,59 +209,57 @@ class Mirror {
   }
 
   std::expected<int, Failure> run_command(std::uint64_t revision) const {
-    constexpr Duration kGrace = 5s;
-    constexpr int kPatienceMs = 60'000;
     std::error_code unknown;
-    const auto files = std::filesystem::absolute(options_.folder, unknown) / "current";
-    const auto command =
-        GuardedCommand::start(child_options(options_.command,
-                                            {{"ANCHOR_MIRROR_DIR", files.lexically_normal()},
-                                             {"ANCHOR_MIRROR_REVISION", std::to_string(revision)}},
-                                            options_.passes_credentials, context_.options),
-                              kGrace);
-    if (!command) return std::unexpected(cannot_run(command.error()));
-    pollfd event{.fd = command->descriptor(), .events = POLLIN, .revents = 0};
-    if (::poll(&event, 1, kPatienceMs) == 0)
+    const auto files =
+        std::filesystem::absolute(options_.folder, unknown) / config::MirrorFolder::kLive;
+    const auto slow = [&] {
       print_warning("the command has run for a minute; the files wait until it ends", context_);
-    const int code = command->wait().value_or(128 + SIGKILL);
-    if (code != 0)
-      print_warning("the command ended with exit code " + std::to_string(code), context_);
+    };
+    const auto signals = cleaner_->cede_signals();
+    auto code = wrapper_.run(child_options(options_.command,
+                                           {{"ANCHOR_MIRROR_DIR", files.lexically_normal()},
+                                            {"ANCHOR_MIRROR_REVISION", std::to_string(revision)}},
+                                           options_.passes_credentials, context_.options),
+                             slow);
+    if (code && *code != 0)
+      print_warning("the command ended with exit code " + std::to_string(*code), context_);
     return code;
   }
 
-  void prune(Duration age) {
-    for (const std::string& path : folder_.prune(age))
-      print_warning(path + " stays, because it has files that the mirror did not create", context_);
+  void print_warnings() {
+    for (const std::string& text : cleaner_->take_warnings()) print_warning(text, context_);
   }
 
   const MirrorOptions& options_;
+  Wrapper& wrapper_;
   const Context& context_;
-  config::MirrorFolder folder_;
+  std::unique_ptr<config::MirrorFolder> folder_;  // both are null until open()
+  std::unique_ptr<config::MirrorCleaner> cleaner_;
   config::FollowedPrefix keys_;
-  SharedViewState undelivered_;
-  // When to try that state again or, without one, to delete the earlier generations.
-  std::optional<Clock::time_point> due_;
+  SharedViewState state_;  // the newest one; null before the first
+  // The folder's number of turns after this mirror's last one, or before it first read the keys.
+  std::uint64_t known_turns_;
+  std::optional<Clock::time_point> retry_at_;
   std::string trouble_;  // the last one that was reported
-  // The command has run for the present files. An earlier process may have ended before it did.
-  bool has_announced_ = false;
+  // The generation for which the command has run. An earlier process may have ended before it did.
+  std::uint64_t announced_ = 0;
   bool has_worked_ = false;
-  bool is_folder_lost_ = false;
 };
 
 class MirrorVerb final : public Verb {
  public:
   VerbHelp help() const override {
     return {"mirror", "keep files equal to the keys under a prefix",
-            "anchorctl mirror web/ /etc/web             the files are in /etc/web/current\n"
+            "anchorctl mirror web/ /etc/web             the files are in /etc/web/live\n"
             "anchorctl mirror web/ /etc/web --mode 644 -- systemctl reload web\n"
             "anchorctl mirror web/ /etc/web --once      writes the present files, and exits"};
   }
   void declare(Arguments& arguments) override {
     arguments
-        .parsed("prefix", "PREFIX", "the key PREFIX/a/b is the file DIR/current/a/b",
-                config::parse_folder_prefix, options_.prefix)
+        .parsed("prefix", "PREFIX", "the key PREFIX/a/b is the file DIR/live/a/b",
+                config::parse_folder_prefix, options_.use.prefix)
         .required();
-    arguments.text("folder", "DIR", "the folder for the link 'current'", options_.folder)
+    arguments.text("folder", "DIR", "the folder for 'live' and the link 'current'", options_.folder)
         .required();
     arguments.words(
         "command", "-- COMMAND",
@@ -209,9 +267,10 @@ class MirrorVerb final : public Verb {
         "has ANCHOR_MIRROR_DIR and ANCHOR_MIRROR_REVISION",
         options_.command);
     arguments.parsed("--mode", "OCTAL", "the mode of the files (default 600: only for their owner)",
-                     parse_file_mode, options_.mode);
+                     parse_file_mode, options_.use.mode);
     arguments.flag("--once", "write the present files, run the command, and exit with its code",
-                   once_);
+                   options_.use.once);
+    options_.partial.declare(arguments, "with --once: leave out keys that cannot be files");
     arguments.flag("--allow-empty", "delete the last files too when no key is left",
                    options_.allows_empty);
     config::declare_settle_time(arguments, options_.settle_time);
@@ -222,19 +281,15 @@ class MirrorVerb final : public Verb {
     return failure("the name of the folder is empty; is a variable not set?");
   }
   ExitCode run(const Context& context) const override {
-    auto folder = config::MirrorFolder::open(options_.folder, options_.mode);
-    if (!folder) return report({ExitCode::kLocalFile, folder.error().message}, context);
-    if (const std::string problem = folder->access_problem(); !problem.empty())
-      print_warning(problem, context);
-    Mirror mirror(options_, *std::move(folder), context);
-    if (!once_) return report(mirror.run_forever(), context);
+    Wrapper wrapper(context.console.out, context.console.error);
+    Mirror mirror(options_, wrapper, context);
+    if (!options_.use.once) return report(mirror.run_forever(), context);
     const auto code = mirror.run_once();
     return code ? static_cast<ExitCode>(*code) : report(code.error(), context);
   }
 
  private:
   MirrorOptions options_;
-  bool once_ = false;
 };
 
 }  // namespace

@@ -39,8 +39,7 @@ Json purge_at(const std::string& endpoint, const Context& context) {
   const HttpRequestOut request{
       .method = io::HttpMethod::kPost, .target = "/purge", .harmless_twice = true};
   // The server saves all of its data first.
-  const HttpTimeouts timeouts{.connect = 10s, .whole = std::chrono::hours(1)};
-  auto sent = context.client.ask(endpoint, request, timeouts);
+  auto sent = context.client.ask(endpoint, request, context.client.for_long_work(endpoint));
   if (sent && sent->status == 404) return {{"error", "its version cannot purge: upgrade it"}};
   const auto reply = reply_or_failure(judge(endpoint, request, std::move(sent)));
   const auto answer = reply ? json_of(*reply) : std::unexpected(reply.error());
@@ -80,17 +79,23 @@ Json purge_members(const Json& list, const std::vector<NodeView>& views, const C
     const NodeView* view = view_of_member(member, views);
     return view != nullptr && leads(*view);
   });
-  Json results = Json::array();
   std::optional<std::uint64_t> compacted;
-  for (const Json& member : members) {
-    Json result = purge_member(member, view_of_member(member, views), context);
-    if (!result.contains("error")) {
-      if (!compacted) compacted = number_in(result, "compacted_revision");
-      if (number_in(result, "history_from") <= *compacted)
-        result = {{"error", "it keeps the last compacted revision until the leader is purged"}};
-    }
-    result["node_id"] = text_in(member, "id");
-    results.push_back(std::move(result));
+  const auto keeps_compacted = [&](const Json& result) {
+    if (result.contains("error")) return false;
+    if (!compacted) compacted = number_in(result, "compacted_revision");
+    return number_in(result, "history_from") <= *compacted;
+  };
+  Json results = Json::array();
+  for (const Json& member : members)
+    results.push_back(purge_member(member, view_of_member(member, views), context));
+  for (std::size_t i = 0; i < members.size(); ++i) {
+    Json& result = results[i];
+    // If the leader has failed, its successor may have had its turn after this member.
+    if (keeps_compacted(result))
+      result = purge_member(members[i], view_of_member(members[i], views), context);
+    if (keeps_compacted(result))
+      result = {{"error", "it keeps the last compacted revision until the leader is purged"}};
+    result["node_id"] = text_in(members[i], "id");
   }
   return results;
 }
@@ -250,6 +255,9 @@ Json copies_left(const Json& members, const std::vector<NodeView>& views, bool r
     for (const Json& backup : list_in(*view.status, "backups"))
       add_copy(copies, "backup", text_in(backup, "target"));
   }
+  add_copy(
+      copies, "mirrors",
+      "the folders of 'anchorctl mirror' keep earlier revisions, and a stopped mirror its last");
   add_copy(copies, "elsewhere",
            "saved backups and exports, former members' directories, and the disks' free blocks");
   return copies;

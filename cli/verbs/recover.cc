@@ -1,16 +1,19 @@
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
+#include <functional>
 #include <set>
 #include <tuple>
 
+#include "cli/command/allowance.h"
 #include "cli/command/input.h"
 #include "cli/files/new_directory.h"
 #include "cli/http/answer.h"
+#include "cli/http/cluster_probe.h"
 #include "cli/http/endpoint.h"
 #include "cli/snapshot/new_cluster.h"
 #include "cli/snapshot/partial_replay.h"
 #include "cli/verbs/verbs.h"
+#include "core/base/text.h"
 #include "core/raft/types/successor.h"
 #include "io/storage/file.h"
 #include "io/storage/offline_directory.h"
@@ -74,6 +77,25 @@ std::string lost_text(const ReplayedDirectory& data, const std::vector<Survivor>
   return text + "any writes that only the lost servers held";
 }
 
+// Describes what a cluster from this directory would lack, besides the writes of the lost servers
+// and those that --before drops. Empty if nothing is known. Requires: the directory is usable.
+std::string known_loss(const Survivor& kept, const std::vector<Survivor>& survivors) {
+  const ReplayedDirectory& data = *kept.data;
+  if (data.diverged) return kept.path + ": " + data.damage.front();
+  if (data.stopped_early()) return {};
+  if (!data.gap.empty()) return kept.path + " lacks writes: " + data.gap;
+  for (const Survivor& other : survivors) {
+    if (!other.data) continue;
+    const raft::Index common = last_common_entry(data.log, other.data->log);
+    const raft::Index last =
+        std::max(other.data->commit_index,
+                 other.rank() > kept.rank() ? other.data->log.last().index : raft::Index());
+    if (last > common)
+      return kept.path + " lacks " + entries_text(common, last) + " of " + other.path;
+  }
+  return {};
+}
+
 Json survivor_json(const Survivor& survivor, const std::vector<Survivor>& survivors) {
   if (!survivor.data)
     return {{"directory", survivor.path},
@@ -124,12 +146,34 @@ std::optional<Failure> unchecked_server(const std::string& endpoint,
                  "the 'monitor' permission"};
 }
 
+// Returns a failure unless the answer to GET /status shows that the server knows no leader of the
+// old cluster.
+std::optional<Failure> working_member(const std::string& endpoint,
+                                      const HttpExchanges::Answer& answer,
+                                      raft::ClusterId cluster_id, const Context& context) {
+  if (auto unchecked = unchecked_server(endpoint, answer)) return unchecked;
+  const Json status = answer ? json_of(*answer).value_or(Json::object()) : Json::object();
+  if (cluster_id_in(text_in(status, "cluster_id")) != cluster_id) return std::nullopt;
+  const std::string who = text_in(status, "node_id") + " at " + endpoint;
+  const std::string leader = text_in(status, "leader_id");
+  if (leader.empty()) {
+    print_note(who + " still runs, without a leader", context,
+               "stop it; its directory may have newer writes");
+    return std::nullopt;
+  }
+  return Failure{ExitCode::kFailed,
+                 "the old cluster still works: " + who + " knows the leader " + leader,
+                 "nothing was written; see 'Replacing a server' in docs/operate/operating.md, or "
+                 "stop all old servers"};
+}
+
 // Returns a failure if a member of the old cluster knows a leader, or if a successor runs.
 std::expected<void, Failure> check_no_leader(const std::vector<Survivor>& survivors,
                                              raft::ClusterId cluster_id, const Context& context) {
-  std::set<std::string> endpoints;
+  std::set<std::string> given;
   if (!context.options.default_endpoints)
-    endpoints.insert(context.options.endpoints.begin(), context.options.endpoints.end());
+    given.insert(context.options.endpoints.begin(), context.options.endpoints.end());
+  std::set<std::string> endpoints = given;
   for (const Survivor& survivor : survivors) {
     if (!survivor.data) continue;
     for (const raft::Member& member : survivor.data->log.configuration()->members) {
@@ -137,34 +181,31 @@ std::expected<void, Failure> check_no_leader(const std::vector<Survivor>& surviv
     }
   }
   std::optional<Failure> alive;
+  const HttpTimeouts timeouts{context.options.timeout, context.options.timeout};
   HttpExchanges exchanges(context.options.security);
-  for (const std::string& endpoint : endpoints) {
-    exchanges.start(
-        endpoint, {.target = "/status"}, {context.options.timeout, context.options.timeout},
-        [&](const HttpExchanges::Answer& answer) {
-          if (!alive) alive = unchecked_server(endpoint, answer);
-          const Json status = answer ? json_of(*answer).value_or(Json::object()) : Json::object();
-          const raft::ClusterId its_cluster(
-              std::strtoull(text_in(status, "cluster_id").c_str(), nullptr, 16));
-          const std::string who = text_in(status, "node_id") + " at " + endpoint;
-          if (is_successor(its_cluster, cluster_id)) {
-            alive = Failure{
-                ExitCode::kFailed,
-                who + " already runs a cluster that was recovered or restored from this one",
-                "nothing was written; let this server join it with an empty directory and --peers"};
-          }
-          if (its_cluster != cluster_id) return;
-          const std::string leader = text_in(status, "leader_id");
-          if (leader.empty())
-            return print_note(who + " still runs, without a leader", context,
-                              "stop it; its directory may have newer writes");
-          alive = Failure{
-              ExitCode::kFailed,
-              "the old cluster still works: " + who + " knows the leader " + leader,
-              "nothing was written; see 'Replacing a server' in docs/operate/operating.md, or "
-              "stop all old servers"};
-        });
-  }
+  const auto take = [&](std::optional<Failure> found) {
+    if (found) alive = std::move(found);
+  };
+  const auto ask_status = [&](const std::string& endpoint, const ShownCluster& shown) {
+    if (!shown) return take(unchecked_server(endpoint, std::unexpected(shown.error())));
+    if (is_successor(*shown, cluster_id)) {
+      return take(Failure{
+          ExitCode::kFailed,
+          "the server at " + endpoint +
+              " already runs a cluster that was recovered or restored from this one",
+          "nothing was written; let this server join it with an empty directory and --peers"});
+    }
+    const Addressee server{
+        .own = cluster_id, .shown = *shown, .is_given = given.contains(endpoint)};
+    auto request = server.address({.target = "/status"});
+    if (!request) return;
+    exchanges.start(endpoint, *std::move(request), timeouts,
+                    [&, endpoint](const HttpExchanges::Answer& answer) {
+                      take(working_member(endpoint, answer, cluster_id, context));
+                    });
+  };
+  for (const std::string& endpoint : endpoints)
+    probe_cluster(exchanges, endpoint, timeouts, std::bind_front(ask_status, endpoint));
   while (exchanges.count() > 0) exchanges.wait({}, 1s);
   if (alive) return std::unexpected(*alive);
   return {};
@@ -204,6 +245,7 @@ class RecoverVerb final : public Verb {
                    "with --keep: write an unrelated cluster, which neither replaces the old one "
                    "nor needs it to be stopped",
                    is_rehearsal_);
+    partial_.declare(arguments, "with --keep: accept a directory that is known to lack writes");
     arguments.flag("-y,--yes", "do not ask for confirmation", yes_);
     cluster_.declare_revision_gap(arguments);
   }
@@ -228,6 +270,7 @@ class RecoverVerb final : public Verb {
   std::vector<std::string> paths_;
   std::optional<std::string> keep_;
   storage::ReplayStop stop_;
+  Allowance partial_ = Allowance::partial();
   bool yes_ = false;
   bool is_rehearsal_ = false;
   NewCluster cluster_;
@@ -277,7 +320,13 @@ std::expected<Json, Failure> RecoverVerb::keep(const std::vector<Survivor>& surv
   if (allowed && !is_rehearsal_)
     allowed = check_no_leader(survivors, kept.data->cluster_id, context);
   if (!allowed) return std::unexpected(allowed.error());
-  context.console.out.flush();
+  if (!context.console.out.flush()) return std::unexpected(output_failed());
+  if (const std::string loss = known_loss(kept, survivors); !loss.empty()) {
+    allowed = partial_.accept({ExitCode::kFailed, loss,
+                               "nothing was written; another directory or a backup may have more"},
+                              context);
+    if (!allowed) return std::unexpected(allowed.error());
+  }
   if (kept.data->stopped_early()) warn_of_dropped(*kept.data, kept.path, context);
   if (!yes_ && !(asks_first(context.console) &&
                  confirmed("Write a new cluster to " + cluster.directory + "?", context.console))) {
@@ -325,8 +374,10 @@ ExitCode RecoverVerb::run(const Context& context) const {
     context.console.out << "Recommendation: keep " << path << ", which has the newest usable log.\n"
                         << warning << "\n"
                         << (keep_ ? ""
-                                  : "Nothing was changed. To continue, add: --keep " + path +
-                                        " --yes")
+                                  : "Nothing was changed. To continue, add: --keep " +
+                                        printable(shell_word(best.path)) + " --yes" +
+                                        (known_loss(best, *survivors).empty() ? ""
+                                                                              : " --allow-partial"))
                         << "\n";
   }
   if (keep_) {

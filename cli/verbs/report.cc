@@ -1,8 +1,11 @@
 #include <filesystem>
 #include <optional>
+#include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "cli/command/allowance.h"
 #include "cli/files/sink.h"
 #include "cli/report/bug_report_file.h"
 #include "cli/report/evidence_sources.h"
@@ -40,6 +43,7 @@ class ReportVerb final : public Verb {
                    "write records, versions, options and status, without keys, values, "
                    "credentials, messages or clients' names",
                    bug_report_);
+    partial_.declare(arguments, "accept that the record of a member is missing");
   }
   Result<void> check(const GlobalOptions&) const override {
     if (page_ == "" || bug_report_ == "") return failure("the name of a file is empty");
@@ -67,6 +71,7 @@ class ReportVerb final : public Verb {
   TypedPeriod typed_;
   std::optional<std::string> page_;
   std::optional<std::string> bug_report_;
+  Allowance partial_ = Allowance::partial();
 };
 
 std::expected<Evidence, Failure> ReportVerb::gather(const Context& context) const {
@@ -87,14 +92,24 @@ std::expected<Evidence, Failure> ReportVerb::gather(const Context& context) cons
   return evidence_of_servers(servers, wish, context);
 }
 
-std::expected<void, Failure> write_report_file(const std::string& path, std::string_view bytes,
-                                               const Context& context) {
+struct ReportFile {
+  std::string path;
+  std::string bytes;
+};
+
+// Replaces no file until all are written.
+std::expected<void, Failure> write_report_files(std::span<const ReportFile> files,
+                                                const Context& context) {
+  if (files.empty()) return {};
+  const auto& [path, bytes] = files.back();
   const bool to_output = is_standard_output(path);
   auto sink = Sink::open(path, to_output, context.console);
   if (!sink) return std::unexpected(sink.error());
-  Result<void> written = sink->append(bytes);
-  if (written) written = sink->finish();
-  if (!written) return std::unexpected(unwritable(written.error()));
+  if (const auto written = sink->append(bytes); !written)
+    return std::unexpected(unwritable(written.error()));
+  if (auto others = write_report_files(files.first(files.size() - 1), context); !others)
+    return others;
+  if (const auto done = sink->finish(); !done) return std::unexpected(unwritable(done.error()));
   if (!to_output) print_note("wrote " + path + ", " + monitor::amount(bytes.size()), context);
   return {};
 }
@@ -117,19 +132,29 @@ ExitCode ReportVerb::run(const Context& context) const {
   } else {
     context.console.out << report_text(*evidence, findings) << std::flush;
   }
-  if (page_) {
-    const std::string page = incident_page(evidence->records, findings, evidence->period);
-    if (auto written = write_report_file(*page_, page, context); !written)
-      return report(written.error(), context);
+  if (!context.console.out.flush()) return report(output_failed(), context);
+  // The author of a file has accepted what it lacks.
+  if (!evidence->missing.empty() && !reads_file()) {
+    const auto accepted = partial_.accept(
+        {ExitCode::kFailed, "the report is incomplete: " + missing_records_text(*evidence),
+         page_ || bug_report_ ? "no file was written" : ""},
+        context);
+    if (!accepted) return report(accepted.error(), context);
   }
-  if (!bug_report_) return ExitCode::kOk;
-  const auto bytes = bug_report_of(*evidence);
-  if (!bytes) {
-    return report({ExitCode::kFailed, "cannot write " + *bug_report_ + ": " + bytes.error().message,
-                   "choose a shorter period with --since and --until"},
-                  context);
+  std::vector<ReportFile> files;
+  if (page_)
+    files.push_back({*page_, incident_page(evidence->records, findings, evidence->period)});
+  if (bug_report_) {
+    auto bytes = bug_report_of(*evidence);
+    if (!bytes) {
+      return report(
+          {ExitCode::kFailed, "cannot write " + *bug_report_ + ": " + bytes.error().message,
+           "choose a shorter period with --since and --until"},
+          context);
+    }
+    files.push_back({*bug_report_, *std::move(bytes)});
   }
-  const auto written = write_report_file(*bug_report_, *bytes, context);
+  const auto written = write_report_files(files, context);
   return written ? ExitCode::kOk : report(written.error(), context);
 }
 

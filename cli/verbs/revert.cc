@@ -1,8 +1,10 @@
 #include <map>
+#include <memory>
 #include <utility>
 
 #include "cli/backup/backup_source.h"
 #include "cli/config/source_folder.h"
+#include "cli/undo/past_change.h"
 #include "cli/undo/revert_plan.h"
 #include "cli/undo/value_display.h"
 #include "cli/verbs/verbs.h"
@@ -23,6 +25,8 @@ SkipText skip_text(Skip skip) {
   switch (skip) {
     case Skip::kLock:
       return {"lock", "keys of locks"};
+    case Skip::kChangedSince:
+      return {"changed_since", "keys that have changed since"};
     case Skip::kLeaseEnded:
       return {"lease_ended", "keys whose lease has ended"};
     case Skip::kForeignLease:
@@ -39,6 +43,12 @@ SkipText skip_text(Skip skip) {
 struct PastKeys {
   undo::KeysAt keys;
   bool of_unrelated_cluster = false;
+  std::unique_ptr<const undo::PastChange> undone{};  // with --undo; `keys` points into it
+};
+
+struct ShownRevert {
+  undo::RevertPlan plan;
+  std::map<Skip, undo::KeyTally> skipped{};
 };
 
 class RevertVerb final : public Verb {
@@ -47,57 +57,112 @@ class RevertVerb final : public Verb {
     return {"revert", "write the values of an earlier revision again",
             "anchorctl revert app/ --to 41              shows the changes, and asks\n"
             "anchorctl revert app/ --to 41 --delete     also deletes the keys that are newer\n"
+            "anchorctl revert app/ --undo 42            takes back only that revision\n"
             "anchorctl revert app/ --to 14:30 --from /var/backups/anchor"};
   }
   void declare(Arguments& arguments) override {
-    arguments.text("prefix", "PREFIX", "revert the keys with this prefix; '' for all", prefix_)
+    arguments.text("key", "KEY", "revert this key and the folder KEY/; '' for all keys", key_)
         .required();
     arguments
         .parsed("--to", "REV", "the revision whose values are written", backup::parse_point, to_)
-        .required();
-    arguments.flag("--exact", "only the key that equals PREFIX", exact_);
+        .sets(has_to_);
+    arguments.flag("--exact", "only the key that equals KEY", exact_);
+    arguments.flag("--prefix", "all keys that begin with KEY", is_prefix_).excludes("--exact");
     arguments.flag("--delete", "also delete the keys that did not exist then", deletes_);
-    excluded_.declare(arguments,
-                      "leave the keys alone whose rest after PREFIX matches, as for sync");
+    excluded_.declare(arguments, "leave the keys alone whose rest after KEY matches, as for sync");
     arguments.flag("--dry-run", "only show the changes", dry_run_);
+    undo::declare_show_values(arguments, shows_values_);
     undo::declare_by_lines(arguments, by_lines_);
-    arguments.flag("-y,--yes", "do not ask; needed without a terminal", yes_);
+    flags_.declare(arguments);
     source_.declare(arguments, "URL",
                     "take the values from this backup; the revision may then be a time");
+    arguments
+        .parsed("--undo", "REV",
+                "take back only the changes of this revision, or of several: 7-9,12",
+                undo::Revisions::parse, undone_)
+        .excludes("--to")
+        .excludes("--from")
+        .excludes("--key-file");
   }
   Result<void> check(const GlobalOptions&) const override {
-    return exact_ && prefix_.empty() ? failure("the key is empty") : source_.check({to_});
+    if (exact_ && key_.empty()) return failure("the key is empty");
+    if (!undone_.empty()) return {};
+    return has_to_ ? source_.check({to_}) : failure("--to is required");
   }
   ExitCode run(const Context& context) const override;
 
  private:
-  undo::Selection selection() const { return {prefix_, !exact_}; }
+  undo::Selection selection() const {
+    return {key_, exact_       ? undo::Reach::kKey
+                  : is_prefix_ ? undo::Reach::kPrefix
+                               : undo::Reach::kFolder};
+  }
+  bool is_excluded(std::string_view key) const;
   std::expected<PastKeys, Failure> past_keys(const Context& context) const;
+  std::expected<PastKeys, Failure> keys_before_change(const Context& context) const;
+  std::expected<PastKeys, Failure> keys_in_backup(const Context& context) const;
   // Makes the plan, and shows it. In JSON, that is the whole standard output.
-  std::expected<undo::RevertPlan, Failure> show_plan(const Context& context) const;
+  std::expected<ShownRevert, Failure> show_plan(const Context& context) const;
+  void print_difference(const undo::Difference& difference, Skip skip, undo::JsonListPrinter& list,
+                        const Context& context) const;
+  // Names the skipped keys. Fails if the revert would be incomplete without them.
+  std::expected<void, Failure> check_skipped(const ShownRevert& shown,
+                                             const Context& context) const;
 
-  std::string prefix_;
+  std::string key_;
   backup::Point to_;
+  undo::Revisions undone_;
   config::Exclusions excluded_;
+  undo::WriteFlags flags_;
+  bool has_to_ = false;
   bool exact_ = false;
+  bool is_prefix_ = false;
   bool deletes_ = false;
   bool dry_run_ = false;
+  bool shows_values_ = false;
   bool by_lines_ = false;
-  bool yes_ = false;
   backup::SourceFlags source_;
 };
 
+bool RevertVerb::is_excluded(std::string_view key) const {
+  std::string_view rest = key.substr(key_.size());
+  if (rest.starts_with('/') && !key_.ends_with('/')) rest.remove_prefix(1);
+  return excluded_.match(rest);
+}
+
 std::expected<PastKeys, Failure> RevertVerb::past_keys(const Context& context) const {
-  if (!source_.url) {
-    auto keys = undo::keys_in_cluster(context.client, selection(), to_.revision);
-    if (!keys) return std::unexpected(keys.error());
-    return PastKeys{*std::move(keys)};
+  if (!undone_.empty()) return keys_before_change(context);
+  if (source_.url) return keys_in_backup(context);
+  auto keys = undo::keys_in_cluster(context.client, selection(), to_.revision);
+  if (!keys) return std::unexpected(keys.error());
+  return PastKeys{*std::move(keys)};
+}
+
+std::expected<PastKeys, Failure> RevertVerb::keys_before_change(const Context& context) const {
+  if (source_.cluster_id) {
+    const auto running = undo::ask_cluster_id(context.client);
+    if (!running) return std::unexpected(running.error());
+    if (backup::parse_cluster_id(*running) != source_.cluster_id) {
+      return std::unexpected(Failure{ExitCode::kUsage,
+                                     "the change was made in cluster " +
+                                         hex16(source_.cluster_id->value()) +
+                                         ", but the endpoints are of cluster " + *running,
+                                     "nothing was written; check --endpoints"});
+    }
   }
-  auto source = backup::Source::open(source_, context);
+  auto change = undo::PastChange::read(selection(), undone_, context);
+  if (!change) return std::unexpected(change.error());
+  auto undone = std::make_unique<const undo::PastChange>(*std::move(change));
+  undo::KeysAt keys = undone->replaced();
+  return PastKeys{.keys = std::move(keys), .undone = std::move(undone)};
+}
+
+std::expected<PastKeys, Failure> RevertVerb::keys_in_backup(const Context& context) const {
+  auto source = backup::Source::open(source_, context, to_);
   if (!source) return std::unexpected(source.error());
-  const auto members = ask_json(context.client, {.target = "/members"});
-  if (!members) return std::unexpected(members.error());
-  const auto running = backup::parse_cluster_id(text_in(*members, "cluster_id"));
+  const auto running_text = undo::ask_cluster_id(context.client);
+  if (!running_text) return std::unexpected(running_text.error());
+  const auto running = backup::parse_cluster_id(*running_text);
   if (running) source->prefer(*running, to_);
   const auto replay = source->replay_to(to_);
   if (!replay) return std::unexpected(replay.error());
@@ -105,7 +170,7 @@ std::expected<PastKeys, Failure> RevertVerb::past_keys(const Context& context) c
     return std::unexpected(
         Failure{ExitCode::kUsage,
                 "the backup has " + backup::describe_state(*replay) +
-                    ", but the endpoints are of cluster " + text_in(*members, "cluster_id"),
+                    ", but the endpoints are of cluster " + *running_text,
                 "to write these values anyway, as after a restore, add --cluster " +
                     hex16(replay->cluster_id().value())});
   }
@@ -115,36 +180,50 @@ std::expected<PastKeys, Failure> RevertVerb::past_keys(const Context& context) c
   return PastKeys{undo::keys_in_store(replay->store(), selection()), !related};
 }
 
-std::expected<undo::RevertPlan, Failure> RevertVerb::show_plan(const Context& context) const {
+void RevertVerb::print_difference(const undo::Difference& difference, Skip skip,
+                                  undo::JsonListPrinter& list, const Context& context) const {
+  const bool has_values =
+      shows_values_ || by_lines_ || undo::shows_values_unasked(flags_.yes, context.console);
+  if (context.options.format == OutputFormat::kJson) {
+    Json json = difference.json();
+    for (const char* side : {"before", "after"}) {
+      if (has_values || json[side].is_null()) continue;
+      json[side].erase("value");
+      json[side].erase("encoding");
+    }
+    if (skip != Skip::kNone) json["skipped"] = skip_text(skip).name;
+    list.add(json);
+  } else if (skip == Skip::kNone) {
+    has_values ? difference.print(by_lines_, context) : difference.print_name(context.console);
+  }
+}
+
+std::expected<ShownRevert, Failure> RevertVerb::show_plan(const Context& context) const {
   const auto past = past_keys(context);
   if (!past) return std::unexpected(past.error());
+  const undo::PastChange* const undone = past->undone.get();
   const auto present = undo::keys_in_cluster(context.client, selection(), std::nullopt);
   if (!present) return std::unexpected(present.error());
   bool any_past_key = false;
+  bool any_difference = false;
   const undo::KeysAt past_versions{past->keys.revision, [&] {
                                      auto version = past->keys.next();
                                      any_past_key |= version && *version;
                                      return version;
                                    }};
-  undo::RevertPlan plan(context.client, deletes_, past->of_unrelated_cluster);
+  ShownRevert shown{{context, flags_, deletes_ || undone != nullptr, past->of_unrelated_cluster}};
   undo::JsonListPrinter list(
       context, {{"from_revision", present->revision}, {"to_revision", past->keys.revision}},
       "changes");
-  std::map<Skip, std::pair<std::uint64_t, std::string>> skipped;  // the count, and the first key
   const auto take = [&](const undo::Difference& difference) -> std::expected<void, Failure> {
-    std::string_view rest = std::string_view(difference.key()).substr(prefix_.size());
-    if (rest.starts_with('/') && !prefix_.ends_with('/')) rest.remove_prefix(1);
-    if (excluded_.match(rest)) return {};
-    const auto skip = plan.add(difference);
+    any_difference = true;
+    const std::string& key = difference.key();
+    if (is_excluded(key) || (undone != nullptr && !undone->concerns(key))) return {};
+    const bool is_changed = undone != nullptr && !undone->is_last_for(difference);
+    const auto skip = is_changed ? Skip::kChangedSince : shown.plan.add(difference);
     if (!skip) return std::unexpected(skip.error());
-    if (*skip != Skip::kNone) ++skipped.try_emplace(*skip, 0, difference.key()).first->second.first;
-    if (context.options.format == OutputFormat::kJson) {
-      Json json = difference.json();
-      if (*skip != Skip::kNone) json["skipped"] = skip_text(*skip).name;
-      list.add(json);
-    } else if (*skip == Skip::kNone) {
-      difference.print(by_lines_, context);
-    }
+    if (*skip != Skip::kNone) shown.skipped[*skip].add(key);
+    print_difference(difference, *skip, list, context);
     return {};
   };
   if (auto compared = undo::for_each_difference(*present, past_versions, take); !compared)
@@ -152,39 +231,56 @@ std::expected<undo::RevertPlan, Failure> RevertVerb::show_plan(const Context& co
   list.finish();
   // Nothing is written that the user could not see.
   if (!context.console.out.flush()) return std::unexpected(output_failed());
-  if (!any_past_key) {
-    print_note("none of these keys existed at revision " + std::to_string(past->keys.revision) +
-                   "; 'anchorctl history' shows when they were written",
-               context);
+  if (any_past_key || undone != nullptr) return shown;
+  const std::string then = "at revision " + std::to_string(past->keys.revision);
+  if (!any_difference) {
+    return std::unexpected(Failure{
+        ExitCode::kNotFound, "found no key of " + in_quotes(key_) + ", neither now nor " + then,
+        is_prefix_ ? "" : "for all keys that begin with it, add --prefix"});
   }
-  for (const auto& [skip, keys] : skipped) {
-    print_note(std::string("skipped ") + skip_text(skip).keys + ": " + grouped(keys.first) +
-                   (keys.first > 1 ? ", such as " : ", ") + in_quotes(keys.second),
-               context);
+  print_note(
+      "none of these keys existed " + then + "; 'anchorctl history' shows when they were written",
+      context);
+  return shown;
+}
+
+std::expected<void, Failure> RevertVerb::check_skipped(const ShownRevert& shown,
+                                                       const Context& context) const {
+  std::string missing;
+  for (const auto& [skip, keys] : shown.skipped) {
+    const std::string text = std::string(skip_text(skip).keys) + ": " + keys.text();
+    if (skip == Skip::kNewer || skip == Skip::kLock) {
+      print_note("skipped " + text, context);
+    } else {
+      missing += (missing.empty() ? "cannot revert " : "; ") + text;
+    }
   }
-  return plan;
+  if (missing.empty()) return {};
+  const bool conflicts = shown.skipped.contains(Skip::kChangedSince);
+  return source_.partial.accept(
+      {conflicts ? ExitCode::kConditionFailed : ExitCode::kFailed, missing,
+       "nothing was written; with that flag, these keys stay as they are"},
+      context);
 }
 
 ExitCode RevertVerb::run(const Context& context) const {
   auto shown = show_plan(context);
   if (!shown) return report(shown.error(), context);
-  undo::WritePlan& plan = shown->writes();
-  if (plan.size() == 0) {
-    print_note("there is nothing to write for " + std::string(exact_ ? "the key " : "the prefix ") +
-                   in_quotes(prefix_),
-               context);
-    return ExitCode::kOk;
-  }
-  if (plan.transactions() > 1) print_warning(plan.describe_steps(), context);
-  if (dry_run_) return ExitCode::kOk;
-  if (const auto agreed = plan.confirm(yes_, context.console); !agreed)
-    return report(agreed.error(), context);
+  undo::WritePlan& plan = shown->plan.writes();
+  auto allowed = check_skipped(*shown, context);
+  if (allowed) allowed = plan.check_steps();
+  if (!allowed) return report(allowed.error(), context);
+  if (plan.size() == 0) print_note("there is nothing to write for " + in_quotes(key_), context);
+  if (plan.size() == 0 || dry_run_) return ExitCode::kOk;
   const auto revision = plan.apply();
-  if (!revision) return report(revision.error(), context);
-  print_note("reverted " + grouped(plan.size()) + (plan.size() == 1 ? " key" : " keys") +
-                 " at revision " + std::to_string(*revision),
-             context);
-  return ExitCode::kOk;
+  if (revision) {
+    print_note("reverted " + grouped(plan.size()) + (plan.size() == 1 ? " key" : " keys") +
+                   " at revision " + std::to_string(*revision),
+               context);
+  }
+  const ExitCode code = revision ? ExitCode::kOk : report(revision.error(), context);
+  plan.print_undo(selection());
+  return code;
 }
 
 }  // namespace

@@ -83,7 +83,7 @@ class RoleSetVerb final : public RoleVerb {
     for (const RightFlag& right : rights_) {
       if (right.given) role["rights"].push_back(right.flag + 2);
     }
-    const auto answer = change_at_level_2(HttpMethod::kPut, target(), role, context);
+    const auto answer = change_access(HttpMethod::kPut, target(), role, context);
     role["name"] = name_;
     if (answer) note_surprising_prefixes(context);
     return show_access(answer, context,

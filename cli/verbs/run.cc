@@ -1,16 +1,14 @@
-#include <poll.h>
-
 #include <algorithm>
-#include <array>
+#include <csignal>
 #include <map>
 #include <optional>
 #include <utility>
 
+#include "cli/command/child_environment.h"
 #include "cli/command/connection_options.h"
 #include "cli/config/key_names.h"
 #include "cli/config/registration.h"
-#include "cli/process/guarded_command.h"
-#include "cli/process/signal_queue.h"
+#include "cli/process/wrapper.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "core/kv/commands/transaction.h"
@@ -28,35 +26,34 @@ struct ServiceOptions {
   Duration settle_time = config::kUsualSettleTime;
   Duration grace = 10s;
   bool restarts = false;
+  bool allows_partial = false;
   bool passes_credentials = false;
 };
+
+Failure not_all_variables(const std::vector<config::UnusedKey>& keys) {
+  return {.cause = "the command was not started, because not every key can be a variable: " +
+                   config::describe(keys) +
+                   ". Change or delete such keys, or add --allow-partial to leave them out"};
+}
 
 // Runs a command with its settings and its registration. Once the command runs, nothing that
 // happens to the cluster ends it.
 class Service {
  public:
-  // The options and the context must outlive this object.
-  Service(const ServiceOptions& options, const Context& context)
-      : options_(options), context_(context) {}
+  // The arguments must outlive this object.
+  Service(const ServiceOptions& options, Wrapper& wrapper, const Context& context)
+      : options_(options), wrapper_(wrapper), context_(context) {}
 
   // Returns the exit code of the command.
   std::expected<int, Failure> run() {
     if (const auto prepared = prepare(); !prepared) return std::unexpected(prepared.error());
-    const SignalQueue signals(forwarded_signals());
-    for (bool is_first = true;; is_first = false) {
-      const auto command = start_command();
-      if (!command) return std::unexpected(cannot_run(command.error()));
-      if (is_first) start_threads();
-      supervise(*command, signals);
-      const auto code = command->wait();
-      if (!code) {
-        return std::unexpected(Failure{
-            .cause = "the process that guards the command was killed; the command may still run"});
-      }
-      if (!command->ran_out_of_time()) return *code;
-      while (const auto signal = signals.try_next()) {
-        if (asks_to_end(*signal)) ending_signal_ = signal;
-      }
+    start_threads();
+    while (true) {
+      if (const auto started = start_command(); !started) return std::unexpected(started.error());
+      supervise();
+      const auto end = wrapper_.end();
+      if (!end) return std::unexpected(end.error());
+      if (!end->ran_out_of_time) return end->code;
       if (ending_signal_) return 128 + *ending_signal_;
     }
   }
@@ -67,7 +64,7 @@ class Service {
       const auto state =
           keys_.emplace(options_.variables.key_prefix, options_.settle_time, context_).load();
       if (!state) return std::unexpected(state.error());
-      auto settings = settings_in(*keys_, **state);
+      auto settings = settings_in(*keys_, **state, options_.allows_partial);
       if (!settings) return std::unexpected(settings.error());
       settings_ = *std::move(settings);
       if (!options_.restarts) keys_.reset();
@@ -79,24 +76,28 @@ class Service {
         .begin(context_.client);
   }
 
+  // If a key gets a value that no variable can hold, its variable keeps the last value.
   std::expected<config::Settings, Failure> settings_in(config::FollowedPrefix& keys,
-                                                       const ViewState& state) const {
+                                                       const ViewState& state,
+                                                       bool allows_partial) const {
+    const config::VariableRules& rules = options_.variables;
     std::vector<config::UnusedKey> unused;
-    auto settings = config::settings_of(state, options_.variables, unused);
+    auto settings = config::settings_of(state, rules, unused);
+    // --var delivers a key whatever its name.
+    for (const auto& [name, short_key] : rules.named) {
+      const std::string key = rules.key_prefix + short_key;
+      std::erase_if(unused, [&](const config::UnusedKey& each) { return each.key == key; });
+    }
+    if (!unused.empty() && !allows_partial) return std::unexpected(not_all_variables(unused));
     keys.warn_of(unused);
+    for (const config::UnusedKey& each : unused) {
+      const auto part = config::variable_part(each.key.substr(rules.key_prefix.size()));
+      const auto last = part ? settings_.find(rules.name_prefix + *part) : settings_.end();
+      if (settings && last != settings_.end()) settings->insert(*last);
+    }
     return settings;
   }
 
-  Result<GuardedCommand> start_command() {
-    is_restarting_ = false;
-    context_.console.out.flush();
-    return GuardedCommand::start(
-        child_options(options_.command, {settings_.begin(), settings_.end()},
-                      options_.passes_credentials, context_.options),
-        options_.grace);
-  }
-
-  // The threads inherit the blocked signals.
   void start_threads() {
     using Started = std::expected<void, Failure>;
     for (const Started& started :
@@ -105,26 +106,28 @@ class Service {
     }
   }
 
+  std::expected<void, Failure> start_command() {
+    is_restarting_ = false;
+    return wrapper_.start(child_options(options_.command, {settings_.begin(), settings_.end()},
+                                        options_.passes_credentials, context_.options),
+                          {.grace = options_.grace});
+  }
+
   // Returns when the command has ended.
-  void supervise(const GuardedCommand& command, const SignalQueue& signals) {
+  void supervise() {
     while (true) {
-      std::array<pollfd, 4> events{
-          {{.fd = command.descriptor(), .events = POLLIN, .revents = 0},
-           {.fd = signals.descriptor(), .events = POLLIN, .revents = 0},
-           {.fd = warnings_.descriptor(), .events = POLLIN, .revents = 0},
-           {.fd = keys_ ? keys_->descriptor() : -1, .events = POLLIN, .revents = 0}}};
-      ::poll(events.data(), events.size(), keys_ ? keys_->timeout_ms() : -1);
-      if (events[1].revents != 0) {
-        const signalfd_siginfo signal = signals.next();
-        const auto number = static_cast<int>(signal.ssi_signo);
+      // A command that has been told to end should get no new clients.
+      if (registration_) registration_->set_wanted(!ending_signal_ && !is_restarting_);
+      const bool runs = wrapper_.attend({warnings_.descriptor(), keys_ ? keys_->descriptor() : -1},
+                                        keys_ ? keys_->timeout_ms() : -1);
+      for (const int signal : wrapper_.take_signals()) {
         // Some programs use SIGINT and SIGQUIT for other purposes.
-        if (number == SIGTERM || (is_restarting_ && asks_to_end(number))) ending_signal_ = number;
-        command.forward(signal);
+        if (signal == SIGTERM || (is_restarting_ && asks_to_end(signal))) ending_signal_ = signal;
       }
       for (const std::string& warning : warnings_.take()) print_warning(warning, context_);
-      if (events[0].revents != 0) return;
-      if (!take_changes() || ending_signal_ || std::exchange(is_restarting_, true)) continue;
-      command.run_until(BootClock::now() + options_.grace);
+      if (!runs) return;
+      if (take_changes() && !std::exchange(is_restarting_, true))
+        wrapper_.run_until(BootClock::now() + options_.grace);
     }
   }
 
@@ -138,7 +141,7 @@ class Service {
       return false;
     }
     if (!*state) return false;
-    auto settings = settings_in(*keys_, **state);
+    auto settings = settings_in(*keys_, **state, /*allows_partial=*/true);
     const std::string trouble = settings ? "" : settings.error().cause;
     if (std::exchange(trouble_, trouble) != trouble && !settings)
       print_warning(trouble + "; the command keeps its settings", context_);
@@ -151,6 +154,7 @@ class Service {
   }
 
   const ServiceOptions& options_;
+  Wrapper& wrapper_;
   const Context& context_;
   Mailbox warnings_;
   std::optional<config::FollowedPrefix> keys_;
@@ -192,6 +196,8 @@ class RunVerb final : public Verb {
                        {.most = std::chrono::hours(1)}, options_.grace);
     arguments.flag("--allow-empty", "run the command even if PREFIX has no keys",
                    options_.variables.allows_empty);
+    arguments.flag("--allow-partial", "run the command even if some keys cannot be variables",
+                   options_.allows_partial);
     arguments.texts("--register", "KEY=VALUE",
                     "keep this key for as long as the command runs; repeatable", registered_);
     arguments.duration("--ttl", "time until the key expires if this machine fails (default 10s)",
@@ -204,7 +210,8 @@ class RunVerb final : public Verb {
   }
   ExitCode run(const Context& context) const override {
     const ServiceOptions options = service_options().value_or(options_);
-    const auto code = Service(options, context).run();
+    Wrapper wrapper(context.console.out, context.console.error);
+    const auto code = Service(options, wrapper, context).run();
     return code ? static_cast<ExitCode>(*code) : report(code.error(), context);
   }
 

@@ -5,6 +5,7 @@
 #include "cli/command/input.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
+#include "cli/verbs/incomplete_results.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "core/kv/types/capabilities.h"
@@ -67,6 +68,7 @@ class SettingsVerb final : public Verb {
     arguments.words("settings", "NAME=VALUE", "the settings to change (default: show all settings)",
                     words_);
     arguments.flag("--force", "switch compression off although the data may not fit", force_);
+    stale_.declare(arguments, kOwnStateHelp);
   }
   Result<void> check(const GlobalOptions&) const override {
     const auto changes = parse();
@@ -81,7 +83,10 @@ class SettingsVerb final : public Verb {
     }
     const std::string body = parse()->dump(-1, ' ', false, Json::error_handler_t::replace);
     HttpRequestOut request{.target = "/settings"};
-    if (!words_.empty()) {
+    if (words_.empty()) {
+      if (const auto current = await_current_state(stale_, context); !current)
+        return report(current.error(), context);
+    } else {
       request.method = io::HttpMethod::kPut;
       if (force_) request.target += "?force=true";
       request.headers = {"Content-Type: application/json"};
@@ -121,6 +126,7 @@ class SettingsVerb final : public Verb {
 
   std::vector<std::string> words_;
   bool force_ = false;
+  Allowance stale_ = Allowance::stale();
 };
 
 class CompactVerb final : public Verb {

@@ -103,6 +103,7 @@ class SaveVerb final : public Verb {
         .text("file", "FILE|-",
               "the file, which is replaced only if all data was saved. -: standard output", path_)
         .required();
+    stale_.declare(arguments, "without a quorum, save data that may lack acknowledged writes");
   }
   Result<void> check(const GlobalOptions&) const override {
     return path_.empty() ? failure("the name of the file is empty") : Result<void>();
@@ -111,6 +112,7 @@ class SaveVerb final : public Verb {
 
  private:
   std::string path_;
+  Allowance stale_ = Allowance::stale();
 };
 
 ExitCode SaveVerb::run(const Context& context) const {
@@ -119,7 +121,7 @@ ExitCode SaveVerb::run(const Context& context) const {
     return report(snapshot_on_terminal("name a file"), context);
   auto sink = Sink::open(path_, to_output, context.console);
   if (!sink) return report(sink.error(), context);
-  const auto saved = download_backup(*sink, context);
+  const auto saved = download_backup(*sink, stale_, context);
   if (!saved) return report(saved.error(), context);
   // If the snapshot goes to standard output, the summary goes to standard error.
   const Console& given = context.console;

@@ -5,6 +5,7 @@
 #include "cli/top/report.h"
 #include "cli/top/screen.h"
 #include "cli/top/terminal.h"
+#include "cli/verbs/incomplete_results.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 
@@ -18,6 +19,15 @@ int size_in_environment(const char* name, int otherwise) {
   return number && *number > 0 ? static_cast<int>(std::min(*number, kMost)) : otherwise;
 }
 
+// Returns the servers whose state the model lacks, as text; empty if there are none.
+std::string missing_servers(const top::Model& model) {
+  std::string names;
+  for (const top::Node& node : model.cluster.nodes()) {
+    if (!node.answers()) names += (names.empty() ? "" : ", ") + node.name();
+  }
+  return names.empty() ? "" : "the state of these servers is missing: " + names;
+}
+
 class TopVerb final : public Verb {
  public:
   VerbHelp help() const override {
@@ -28,6 +38,7 @@ class TopVerb final : public Verb {
   }
   void declare(Arguments& arguments) override {
     arguments.flag("--once", "print the present state and exit", once_);
+    partial_.declare(arguments, "with --once: exit with 0 although some servers do not answer");
     arguments.flag("--read-only", "disable commands, and keys that change the cluster", read_only_);
     arguments.duration("--interval", "how often to ask every node (default 1s)", {.least = 100ms},
                        interval_);
@@ -42,6 +53,7 @@ class TopVerb final : public Verb {
   bool once_ = false;
   bool read_only_ = false;
   Duration interval_ = 1s;
+  Allowance partial_ = Allowance::partial();
 };
 
 // Shows the current state of the cluster: interactively on a terminal, otherwise as lines.
@@ -56,7 +68,8 @@ ExitCode TopVerb::run(const Context& context) const {
     const bool terminal = console.out_is_terminal;
     model.view.size = {size_in_environment("LINES", 30), size_in_environment("COLUMNS", 100)};
     const top::Caps caps{.unicode = terminal && top::locale_is_utf8(), .color = terminal && color};
-    return top::print_once(model, caps, context);
+    const ExitCode code = top::print_once(model, caps, context);
+    return code == ExitCode::kOk ? exit_code_for(missing_servers(model), partial_, context) : code;
   }
   const bool screen =
       console.in_is_terminal && console.out_is_terminal && options.format == OutputFormat::kTable;

@@ -30,6 +30,7 @@ struct PlannedKey {
   const kv::Item* item;
   KeyOutcome* outcome;  // set when the plan has been carried out
   KeyOutcome plan = KeyOutcome::kCreated;
+  std::uint64_t revision = 0;  // of the cluster's key when it was compared; zero if there was none
 };
 
 // Limits the bytes that the workers have in flight to what the links carry in two to three seconds.
@@ -174,10 +175,10 @@ void append_put(std::string& json, const kv::Item& item, std::uint64_t lease) {
   json += R"("op":"put"})";
 }
 
-void append_absence_check(std::string& json, const kv::Item& item) {
+void append_revision_check(std::string& json, const kv::Item& item, std::uint64_t revision) {
   json += json.empty() ? "{" : ",{";
   io::append_bytes(json, "key", "key_encoding", item.key());
-  json += R"("target":"exists","op":"=","value":false})";
+  json += R"("target":"mod_revision","op":"=","value":)" + std::to_string(revision) + "}";
 }
 
 class UploadWorker {
@@ -187,19 +188,16 @@ class UploadWorker {
 
   std::expected<void, Failure> run() {
     for (auto task = queue_.take(); !task.empty(); task = queue_.take()) {
-      bool compared = false;
-      while (!task.empty() && !queue_.stopped()) {
-        if (!compared) {
-          if (auto planned = plan(task); !planned) return planned;
-          compared = true;
-        } else {
-          const auto written = queue_.window().pass(
-              batch_bytes(task), [&] { return queue_.stopped() ? false : write_batch(task); });
-          if (!written) return std::unexpected(written.error());
-          compared = *written;
-        }
+      if (auto planned = plan(task); !planned) return planned;
+      while (true) {
         std::erase_if(task,
                       [](const PlannedKey& key) { return *key.outcome != KeyOutcome::kPending; });
+        if (task.empty() || queue_.stopped()) break;
+        const auto written = queue_.window().pass(
+            batch_bytes(task), [&] { return queue_.stopped() ? true : write_batch(task); });
+        if (!written) return std::unexpected(written.error());
+        if (*written) continue;
+        if (auto planned = plan_again(task); !planned) return planned;
       }
     }
     return {};
@@ -235,14 +233,32 @@ class UploadWorker {
         const auto key = bytes_in(stored, "key", "key_encoding");
         if (!key) return std::unexpected(key.error());
         for (; !rest.empty() && rest.front().item->key() <= *key; rest = rest.subspan(1)) {
-          if (rest.front().item->key() == *key)
-            rest.front().plan = plan_for(*rest.front().item, stored);
+          if (rest.front().item->key() != *key) continue;
+          rest.front().plan = plan_for(*rest.front().item, stored);
+          rest.front().revision = number_in(stored, "mod_revision");
         }
       }
       if (!page->contains("next")) break;
     }
     for (const PlannedKey& key : task) {
       if (options_.dry_run || key.plan == KeyOutcome::kUnchanged) *key.outcome = key.plan;
+    }
+    return {};
+  }
+
+  // Call after a condition has failed. Fails if a key that another client has changed would still
+  // have to be written.
+  std::expected<void, Failure> plan_again(std::vector<PlannedKey>& task) {
+    const std::vector<PlannedKey> earlier = task;
+    for (PlannedKey& key : task) key = {key.item, key.outcome};
+    if (auto planned = plan(task); !planned) return planned;
+    for (std::size_t i = 0; i < task.size(); ++i) {
+      if (task[i].plan == KeyOutcome::kUnchanged || task[i].revision == earlier[i].revision)
+        continue;
+      return std::unexpected(Failure{
+          ExitCode::kConditionFailed,
+          "another client has changed " + in_quotes(task[i].item->key()) + " during the import",
+          "run the import again to overwrite that key, or add --if-absent to keep it"});
     }
     return {};
   }
@@ -276,8 +292,9 @@ class UploadWorker {
       lease.id = *id;
     }
     const kv::PlainValue value(*key.item);
-    const auto reply = put_key(client_, key.item->key(), value.text(),
-                               {.if_absent = options_.if_absent, .large = true}, lease);
+    WriteOptions options{.if_absent = key.revision == 0, .large = true};
+    if (key.revision != 0) options.if_revision = key.revision;
+    const auto reply = put_key(client_, key.item->key(), value.text(), options, lease);
     if (!reply && reply.error().code == ExitCode::kConditionFailed) return false;
     if (!reply) return std::unexpected(reply.error());
     *key.outcome = key.plan;
@@ -285,7 +302,7 @@ class UploadWorker {
   }
 
   // Writes as many of the first keys as fit into a transaction. Returns false and writes nothing if
-  // they must be absent and another client has created one.
+  // another client has changed one since it was compared.
   std::expected<bool, Failure> write_batch(std::span<const PlannedKey> task) {
     if (is_large(task.front())) return write_large(task.front());
     // Granting leases takes time, during which the first one must not expire.
@@ -295,12 +312,13 @@ class UploadWorker {
     std::size_t count = 0;
     while (count < std::min(task.size(), kv::kTransactionOperations) && !is_large(task[count]) &&
            checks.size() + puts.size() < kTransactionBytes) {
-      const kv::Item& item = *task[count++].item;
+      const PlannedKey& key = task[count++];
+      const kv::Item& item = *key.item;
       std::expected<std::uint64_t, Failure> lease = 0;
       if (item.lease() != kv::LeaseId()) lease = queue_.lease_for(item.lease(), client_);
       if (!lease) return std::unexpected(lease.error());
       append_put(puts, item, *lease);
-      if (options_.if_absent) append_absence_check(checks, item);
+      append_revision_check(checks, item, key.revision);
       if (*lease != 0 && std::chrono::steady_clock::now() > send_at) break;
     }
     const std::string body = "{\"compare\":[" + checks + "],\"success\":[" + puts + "]}";

@@ -22,8 +22,8 @@ struct Uploaded {
   std::optional<Failure> failure{};  // why some keys are still pending
 };
 
-// Compares the keys with the cluster's, and writes those that differ in transactions. Keys with a
-// lease get a new one. Shows its progress on a terminal.
+// Compares the keys with the cluster's, and writes those that differ in transactions, each only if
+// it has not changed since. Keys with a lease get a new one. Shows its progress on a terminal.
 Uploaded upload(const io::KeySet& keys, UploadOptions options, const Context& context);
 
 }  // namespace anchor::cli

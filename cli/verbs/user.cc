@@ -81,12 +81,20 @@ ExitCode print_token(const AccessAnswer& answer, const Context& context) {
   if (!answer) return report(answer.error(), context);
   const std::string token = printable(text_in(*answer, "token"));
   if (token.empty()) return report(foreign_reply("token"), context);
-  print_note("token " + std::to_string(number_in(*answer, "token_id")) + " of " +
-                 text_in(*answer, "name") + " is shown only once",
-             context);
-  if (context.options.format != OutputFormat::kRaw) return show_done(answer, token, context);
-  context.console.out << token;
-  return ExitCode::kOk;
+  const std::string id = std::to_string(number_in(*answer, "token_id"));
+  const std::string user = text_in(*answer, "name");
+  const std::string name = "token " + id + " of " + user;
+  print_note(name + " is shown only once", context);
+  if (context.options.format == OutputFormat::kRaw) {
+    context.console.out << token;
+  } else {
+    show_done(answer, token, context);
+  }
+  if (context.console.out.flush()) return ExitCode::kOk;
+  return report({ExitCode::kFailed, name + " was created, but is lost: " + output_failed().cause,
+                 "root can add another with 'anchorctl user token " + shell_word(user) +
+                     " --add', and remove this one with --revoke " + id},
+                context);
 }
 
 // A verb about one user.
@@ -103,8 +111,9 @@ class UserVerb : public Verb {
 
   ExitCode show_token(AccessAnswer answer, const Context& context) const {
     if (!answer && answer.error().code == ExitCode::kUnknown) {
-      answer.error().hint = "check with 'anchorctl user show " + name_ +
-                            "'. A lost token cannot be shown: 'anchorctl user token " + name_ +
+      answer.error().hint = "check with 'anchorctl user show " + shell_word(name_) +
+                            "'. A lost token cannot be shown: 'anchorctl user token " +
+                            shell_word(name_) +
                             " --add' creates another, and --revoke ID removes the lost one";
     }
     return print_token(answer, context);
@@ -133,7 +142,7 @@ class UserAddVerb final : public UserVerb {
     if (!fields) return report(fields.error(), context);
     const bool with_token = !no_token_ && !fields_.sets_password();
     (*fields)["token"] = with_token;
-    const auto answer = change_at_level_2(HttpMethod::kPost, target(), *fields, context);
+    const auto answer = change_access(HttpMethod::kPost, target(), *fields, context);
     return with_token ? show_token(answer, context) : show_done(answer, "added " + name_, context);
   }
 
@@ -249,6 +258,7 @@ class UserRotateVerb final : public Verb {
  public:
   VerbHelp help() const override {
     return {"user rotate", "replace your own token, and print the new one; needs no permission",
+            "umask 077                                  keeps the new file from other users\n"
             "ANCHOR_TOKEN=$(cat token) anchorctl user rotate > token.new && mv token.new token"};
   }
   ExitCode run(const Context& context) const override {

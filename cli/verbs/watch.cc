@@ -1,14 +1,14 @@
 #include <chrono>
-#include <csignal>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "cli/command/child_environment.h"
 #include "cli/command/connection_options.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
 #include "cli/http/resuming_watch.h"
-#include "cli/process/guarded_command.h"
+#include "cli/process/wrapper.h"
 #include "cli/verbs/key_list.h"
 #include "cli/verbs/verbs.h"
 
@@ -19,9 +19,14 @@ namespace {
 class WatchOutput {
  public:
   // `count` is the number of changes to show; nullopt for all.
-  WatchOutput(const std::vector<std::string>& command, std::optional<std::uint64_t> count,
-              const Context& context)
-      : command_(command), left_(count), context_(context) {}
+  WatchOutput(const std::vector<std::string>& command, bool passes_credentials,
+              std::optional<std::uint64_t> count, const Context& context)
+      : command_(command),
+        passes_credentials_(passes_credentials),
+        left_(count),
+        context_(context) {
+    if (!command.empty()) wrapper_.emplace(context.console.out, context.console.error);
+  }
 
   // Returns whether the requested number of changes was shown.
   bool complete() const { return left_ == 0; }
@@ -37,8 +42,9 @@ class WatchOutput {
     json.update(change);
     const std::string line = json.dump() + "\n";
     const OutputFormat format = context_.options.format;
-    if (!command_.empty()) {
-      return run_command(type, *key, change, format == OutputFormat::kJson ? line : *value);
+    if (wrapper_) {
+      return run_command(*wrapper_, type, *key, change,
+                         format == OutputFormat::kJson ? line : *value);
     }
     std::ostream& out = context_.console.out;
     if (format == OutputFormat::kJson) {
@@ -56,29 +62,29 @@ class WatchOutput {
   }
 
  private:
-  std::expected<void, Failure> run_command(const std::string& type, const std::string& key,
-                                           const Json& change, std::string input) {
-    constexpr Duration kGrace = 5s;
-    const auto child = GuardedCommand::start(
-        {.command = command_,
-         .variables = child_variables(
-             context_.options,
-             {{"ANCHOR_EVENT_TYPE", type},
-              {"ANCHOR_EVENT_KEY", key},
-              {"ANCHOR_EVENT_REVISION", std::to_string(number_in(change, "mod_revision"))}}),
-         .input = std::move(input)},
-        kGrace);
-    if (!child) return std::unexpected(cannot_run(child.error()));
-    const int code = child->wait().value_or(128 + SIGKILL);
-    if (code != 0) {
-      print_note("the command ended with exit code " + std::to_string(code), context_);
-    }
+  std::expected<void, Failure> run_command(Wrapper& wrapper, const std::string& type,
+                                           const std::string& key, const Json& change,
+                                           std::string input) {
+    ChildOptions options = script_options(
+        command_,
+        {{"ANCHOR_EVENT_TYPE", type},
+         {"ANCHOR_EVENT_KEY", key},
+         {"ANCHOR_EVENT_REVISION", std::to_string(number_in(change, "mod_revision"))}},
+        passes_credentials_, context_.options);
+    options.input = std::move(input);
+    const auto code = wrapper.run(options);
+    if (!code) return std::unexpected(code.error());
+    if (*code != 0)
+      print_note("the command ended with exit code " + std::to_string(*code), context_);
+    wrapper.release_signals();
     return {};
   }
 
   const std::vector<std::string>& command_;
+  const bool passes_credentials_;
   std::optional<std::uint64_t> left_;
   const Context& context_;
+  std::optional<Wrapper> wrapper_;  // if there is a command
 };
 
 class WatchVerb final : public Verb {
@@ -104,6 +110,7 @@ class WatchVerb final : public Verb {
     arguments.number("--count", "exit after this number of changes, with code 0", {.low = 1},
                      count_);
     arguments.flag("--prev", "JSON: include the previous value", previous_);
+    arguments.flag("--pass-credentials", kPassCredentialsHelp, passes_credentials_);
   }
   Result<void> check(const GlobalOptions&) const override {
     if (key_.empty() && !prefix_) return failure("the key is empty");
@@ -116,11 +123,13 @@ class WatchVerb final : public Verb {
   std::vector<std::string> command_;
   bool prefix_ = false;
   bool previous_ = false;
+  bool passes_credentials_ = false;
   std::optional<std::uint64_t> from_;
   std::optional<std::uint64_t> count_;
 };
 
 ExitCode WatchVerb::run(const Context& context) const {
+  WatchOutput output(command_, passes_credentials_, count_, context);
   // Otherwise the client would print a note for endpoints that are down at each attempt.
   GlobalOptions options = context.options;
   options.quiet = true;
@@ -133,6 +142,7 @@ ExitCode WatchVerb::run(const Context& context) const {
   };
   const auto now = from_ ? Json{{"revision", *from_ - 1}} : read_revision();
   if (!now) return report(now.error(), context);
+  client.learn_endpoints(options.timeout / 4);
   const WatchQuery query{.key = key_,
                          .prefix = prefix_,
                          .previous = previous_,
@@ -140,7 +150,6 @@ ExitCode WatchVerb::run(const Context& context) const {
                          .note = [&](const std::string& text) { print_note(text, context); }};
   if (!prefix_ && key_.ends_with('/'))
     print_note("this watches one key; for all keys that begin with it, add --prefix", context);
-  WatchOutput output(command_, count_, context);
   const auto ended = follow_changes(
       client, query, [&](const std::string& type, const Json& change) -> WatchGoesOn {
         const auto shown = output.take(type, change);

@@ -296,6 +296,34 @@ ExitCode DeleteVerb::delete_key(const Context& context) const {
   return failed ? report(*failed, context) : ExitCode::kOk;
 }
 
+// Returns the answer in the format of DELETE /kv/.
+std::expected<Json, Failure> erase_prefix(Client& client, const std::string& prefix) {
+  const auto reply = erase_keys(client, prefix);
+  if (!reply) return std::unexpected(reply.error());
+  return json_of(*reply);
+}
+
+// Like erase_prefix(), but deletes nothing if one of the keys was created after the revision.
+std::expected<Json, Failure> erase_counted_keys(Client& client, const std::string& prefix,
+                                                std::uint64_t revision) {
+  Json compare{{"target", "create_revision"}, {"op", "<"}, {"value", revision + 1}};
+  io::put_bytes(compare, "prefix", "prefix_encoding", prefix);
+  Json erase{{"op", "delete"}};
+  io::put_bytes(erase, "prefix", "prefix_encoding", prefix);
+  const auto reply = send_transaction(
+      client, Json{{"compare", Json::array({compare})}, {"success", Json::array({erase})}}.dump());
+  const auto answer = reply ? json_of(*reply) : std::unexpected(reply.error());
+  if (!answer) return answer;
+  const Json& results = list_in(*answer, "results");
+  if (results.empty()) {
+    return std::unexpected(Failure{
+        ExitCode::kConditionFailed, "keys were added after they were counted; nothing was deleted",
+        "repeat the command; --yes deletes all keys that exist by then"});
+  }
+  return Json{{"revision", number_in(*answer, "revision")},
+              {"deleted", number_in(results[0], "deleted")}};
+}
+
 ExitCode DeleteVerb::delete_prefix(const Context& context) const {
   if (key_.empty() && !yes_ && !asks_first(context.console)) {
     return report({ExitCode::kUsage, "del: the prefix is empty, which selects all keys",
@@ -305,6 +333,7 @@ ExitCode DeleteVerb::delete_prefix(const Context& context) const {
   const Written written{.key = key_, .prefix = true};
   const auto locks = warn_of_broken_locks(written, context);
   if (!locks) return report(locks.error(), context);
+  std::optional<std::uint64_t> counted_at;
   if (!yes_ && asks_first(context.console)) {
     const auto count = count_keys(context.client, key_, {});
     if (!count && !count.error().forbidden()) return report(count.error(), context);
@@ -314,10 +343,10 @@ ExitCode DeleteVerb::delete_prefix(const Context& context) const {
       return report({ExitCode::kFailed, "nothing was deleted", "use --yes to skip the question"},
                     context);
     }
+    if (count) counted_at = number_in(*count, "revision");
   }
-  const auto reply = erase_keys(context.client, key_);
-  if (!reply) return report(reply.error(), context);
-  const auto answer = json_of(*reply);
+  const auto answer = counted_at ? erase_counted_keys(context.client, key_, *counted_at)
+                                 : erase_prefix(context.client, key_);
   if (!answer) return report(answer.error(), context);
   if (number_in(*answer, "deleted") == 0) return report(no_such_key(), context);
   if (context.options.format == OutputFormat::kJson) {

@@ -150,7 +150,8 @@ class Agents(BackupCase):
         self.assertEqual(agent.metric("gaps_total"), 1)
         self.assertEqual([span["last_revision"] for span in self.spans()], [early, late])
         self.from_backup("export", "--rev", early + 1, code=3)
-        self.assertIn("lacks the changes", self.from_backup("history", "a").error)
+        self.assertIn("lacks the changes", self.from_backup("history", "a", code=1).error)
+        self.assertIn("late", self.from_backup("history", "a", "--allow-partial").out)
         self.from_backup("backup", "verify")
         self.assertEqual(agent.stop(), 0)
         last_before_gap.rename(self.path("away"))
@@ -160,6 +161,10 @@ class Agents(BackupCase):
             path.unlink()
         said = self.from_backup("backup", "verify", code=10).out
         self.assertIn(f"revisions after {early} cannot be restored", said)
+        member = ["--dir", self.path("refused"), "--id", "a", "--advertise", "127.0.0.1:9001"]
+        self.assertIn("has a gap", self.from_backup("backup", "restore", *member, code=1).error)
+        refusal = self.from_backup("backup", "restore", *member, "--allow-stale", code=1)
+        self.assertIn("--without-access-control", refusal.error)
 
     def test_retention_keeps_its_window_and_only_touches_its_own_objects(self):
         self.start_cluster()
@@ -250,7 +255,8 @@ class Agents(BackupCase):
         # This lease has the same id as the lost cluster's.
         self.ctl("lease", "grant", "10m")
         plan = self.json_from_backup(
-            "revert", "", "--to", span["last_revision"], "--cluster", span["cluster_id"], "--yes"
+            *("revert", "", "--to", span["last_revision"], "--cluster", span["cluster_id"]),
+            *("--yes", "--allow-partial"),
         )
         self.assertEqual([c.get("skipped") for c in plan["changes"]], ["other_cluster", None])
 
@@ -366,8 +372,9 @@ class Verification(BackupCase):
         self.assertEqual(self.exported(), {"key": "last"})
         self.objects("log")[-1].write_bytes(b"rot")
         self.assertIn("could be read up to revision", self.from_backup("export", code=10).error)
+        self.assertEqual(self.exported("--allow-stale"), {"key": "secret value " * 3 + "3"})
 
-    def test_readers_warn_if_the_end_of_the_log_is_missing(self):
+    def test_readers_fail_if_the_end_of_the_log_is_missing(self):
         self.start_cluster()
         self.put("a", "before the backup")
         agent = self.start_agent()
@@ -377,8 +384,9 @@ class Verification(BackupCase):
         self.assertEqual(agent.stop(), 0)
         self.objects("log")[-1].unlink()
         for command in (["export"], ["history", "a"]):
-            self.assertIn("is missing", self.from_backup(*command).error)
-        said = self.from_backup("history", "a", "--rev", 1).error
+            self.assertIn("is missing", self.from_backup(*command, code=1).error)
+            self.assertIn("is missing", self.from_backup(*command, "--allow-stale").error)
+        said = self.from_backup("history", "a", "--rev", 1, "--allow-stale", code=1).error
         self.assertIn("lacks the changes before", said)
         self.from_backup("history", "a", "--rev", 500, code=1)
 

@@ -60,7 +60,7 @@ class Buckets(BucketCase):
         base = self.s3.objects[max(self.names("kept"))].decode().splitlines()[-2]
         (name,) = [name for name in self.s3.objects if name.endswith(base)]
         content, log = self.s3.objects.pop(name), self.names("log")
-        self.assertIn("is missing", self.from_backup("backup", "prune").error)
+        self.assertIn("is missing", self.from_backup("backup", "prune", code=10).error)
         self.assertEqual(self.names("log"), log)
         self.s3.objects[name] = content
         count = len(self.s3.objects)

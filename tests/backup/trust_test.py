@@ -111,7 +111,7 @@ class Clocks(BackupCase):
         self.agent.kill()
         self.agent.start()
         self.store_snapshots()
-        self.assertIn("a clock jumped", self.from_backup("export", "--rev", "now").error)
+        self.assertIn("a clock jumped", self.from_backup("export", "--rev", "now", code=1).error)
 
     def test_time_of_the_cluster_protects_from_a_jump_that_no_agent_has_seen(self):
         self.begin("--feature-level", "4")
@@ -207,21 +207,41 @@ class Rights(BackupCase):
         said, status = self.restored(guarded)
         self.assertEqual(status, 401)
         self.assertNotIn("access control is off", said)
-        for revision, contrast in ((early, "was on later"), (opened, "was on earlier")):
-            said, status = self.restored(revision, "--without-access-control")
-            self.assertEqual(status, 200)
-            self.assertIn(contrast, said)
+        self.assertEqual(self.restored(early)[1], 200)
+        said, status = self.restored(opened)
+        self.assertEqual(status, 200)
+        self.assertIn("was on earlier", said)
 
     def test_revision_from_before_access_control_needs_a_flag(self):
         early = self.put("secret", "0")
         self.put("secret", "1")
         self.protect()
         self.put("secret", "2")
-        self.assertEqual(self.restored(early, "--without-access-control")[1], 200)
+        said, status = self.restored(early, "--without-access-control")
+        self.assertEqual(status, 200)
+        self.assertIn("was on later", said)
+        found = self.path("refused") / "lost+found" / "remains"
+        found.mkdir(parents=True)
         member = ["--dir", self.path("refused"), "--id", "a", "--advertise", "127.0.0.1:9001"]
         refusal = self.from_backup("backup", "restore", "--revision", early, *member, code=1)
         self.assertIn("--without-access-control", refusal.error)
-        self.assertEqual(list(self.path("refused").iterdir()), [])
+        self.assertEqual(sorted(self.path("refused").rglob("*")), [found.parent, found])
+
+    def test_damage_that_may_hide_access_control_needs_a_flag(self):
+        early = self.put("secret", "0")
+        self.put("secret", "1")
+        self.restored(early)
+        self.protect()
+        self.restored(self.put("secret", "2"))
+        self.objects("log")[-1].write_bytes(b"rot")
+        member = ["--dir", self.path("refused"), "--id", "a", "--advertise", "127.0.0.1:9001"]
+        refusal = self.from_backup("backup", "restore", "--revision", early, *member, code=1)
+        self.assertIn("whether it was on later is unknown", refusal.error)
+        self.objects("log")[-1].unlink()
+        for point in (["--revision", early], ["--allow-stale"]):
+            refusal = self.from_backup("backup", "restore", *point, *member, code=1)
+            self.assertIn("the end of the backup's log is missing", refusal.error)
+        self.assertFalse(self.path("refused").exists())
 
     def test_damage_after_the_revision_is_a_warning(self):
         revision = self.put("secret", "1")
@@ -229,11 +249,12 @@ class Rights(BackupCase):
         self.put("secret", "2")
         self.restored(revision)
         self.objects("log")[-1].write_bytes(b"rot")
-        restored, server = self.restore("--revision", revision)
+        restored, server = self.restore("--revision", revision, "--without-access-control")
         self.assertIn("roles and settings from there on are not included", restored["error"])
         self.assertEqual(server.keys()[1][0]["value"], "1")
         self.objects("log")[-1].unlink()
-        self.assertIn("may be missing", self.restore("--revision", revision)[0]["error"])
+        restored, _ = self.restore("--revision", revision, "--without-access-control")
+        self.assertIn("may be missing", restored["error"])
 
 
 class Keys(BackupCase):

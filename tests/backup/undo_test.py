@@ -77,6 +77,34 @@ class OnCluster(BackupCase):
         self.past("revert", "p/", "--to", old, "--yes", "--delete")
         self.assertEqual(self.values(), {"p/a": "old", "p/b": "old"})
 
+    def test_name_selects_key_and_folder_unless_prefix_is_given(self):
+        keys = ("web", "web.old", "web/a", "webhooks/a")
+        old = [self.put(key, "old") for key in keys][-1]
+        for key in keys:
+            self.put(key, "new")
+        for flags, selected in (((), ["web", "web/a"]), (("--prefix",), list(keys))):
+            changes = self.past_json("diff", "web", "--rev", old, *flags)["changes"]
+            self.assertEqual([change["key"] for change in changes], selected)
+        for flags, selected in (
+            (("--exact",), ["web"]),
+            ((), ["web", "web/a"]),
+            (("--prefix",), list(keys)),
+        ):
+            self.past("revert", "web", "--to", old, "--yes", *flags)
+            self.assertEqual([k for k, v in self.values().items() if v == "old"], selected)
+        self.assertIn("--prefix", self.past("revert", "we", "--to", old, "--yes", code=3).error)
+
+    def test_revert_prints_values_into_a_pipe_only_on_request(self):
+        old = self.put("a", "old secret")
+        self.put("a", "new secret")
+        revert = ("revert", "a", "--to", old, "--dry-run")
+        self.assertEqual(self.past(*revert).out, "change a\n")
+        self.assertNotIn("secret", self.past(*revert, "-o", "json").out)
+        for flags in (("--show-values",), ("--lines",), ("--show-values", "-o", "json")):
+            self.assertIn("old secret", self.past(*revert, *flags).out)
+        done = self.past("revert", "a", "--to", old, "--yes")
+        self.assertNotIn("secret", done.out + done.error)
+
     def test_revert_skips_locks_and_ended_leases(self):
         port = self.servers[0].port
         living, ended = (int(self.ctl("lease", "grant", "10m").out) for _ in range(2))
@@ -91,7 +119,10 @@ class OnCluster(BackupCase):
         self.ctl("del", "", "--prefix", "--yes")
         self.ctl("lease", "revoke", ended)
         self.assertEqual(ask(port, "POST", "/lock/held?ttl=10m")[0], 200)
-        plan = self.past_json("revert", "", "--to", old, "--yes", "--delete")["changes"]
+        revert = ("revert", "", "--to", old, "--yes", "--delete")
+        self.assertRegex(self.past(*revert, code=1).error, "'ended'.*--allow-partial")
+        self.assertEqual(self.ctl("count").out, "1\n")
+        plan = self.past_json(*revert, "--allow-partial")["changes"]
         self.assertEqual(
             [c.get("skipped") for c in plan], ["lease_ended", "lock", "lock", "lock", None, "lock"]
         )
@@ -99,15 +130,19 @@ class OnCluster(BackupCase):
         self.assertEqual([item["key"][:6] for item in keys], ["living", "lock/h"])
         self.assertEqual(keys[0]["lease"], living)
 
-    def test_large_revert_says_that_it_is_not_atomic(self):
-        lines = "".join(json.dumps({"key": f"p/{i}", "value": "v"}) + "\n" for i in range(1500))
+    def test_revert_is_atomic_or_needs_steps(self):
+        lines = "".join(json.dumps({"key": f"p/{i}", "value": "v"}) + "\n" for i in range(2048))
         self.ctl("import", "-", given=lines.encode())
         large = os.urandom(1_300_000)
         old = self.put("p/large", large, "--large")
         self.ctl("del", "p/", "--prefix", "--yes")
-        said = self.past("revert", "p/", "--to", old, "--yes").error
-        self.assertIn("too large to be atomic", said)
-        self.assertEqual(self.ctl("count", "p/").out, "1501\n")
+        revert = ("revert", "p/", "--to", old, "--yes")
+        self.assertIn("--in-steps", self.past(*revert, code=2).error)
+        said = self.past(*revert, "--exclude", "large").error
+        self.assertIn(f"reverted 2,048 keys at revision {old + 2}", said)
+        self.ctl("del", "p/", "--prefix", "--yes")
+        self.past(*revert, "--in-steps")
+        self.assertEqual(self.ctl("count", "p/").out, "2049\n")
         self.assertEqual(self.ctl("get", "p/large", "-o", "raw").stdout, large)
 
 

@@ -192,14 +192,6 @@ TEST(UserSet, SendsOnlyWhatWasGiven) {
                                     R"(PUT /auth/users/u [{"password":"p w"}])"}));
 }
 
-TEST(UserAdd, ShowsWhyTheFeatureLevelCannotBeRaised) {
-  const FakeNode node(error_response(409, "feature_level"));
-  const CliResult result = run_at(node, {"user", "add", "u"});
-  EXPECT_EQ(result.code, ExitCode::kFailed);
-  EXPECT_TRUE(result.error.contains("cannot raise") && result.error.contains("because of"));
-  EXPECT_EQ(node.requests().back(), R"(PUT /settings [{"feature_level":2}])");
-}
-
 TEST(UserAdd, SaysHowToGetATokenAfterAnUnknownOutcome) {
   const FakeNode node(error_response(504, "unknown_outcome", "unknown"));
   const CliResult result = run_at(node, {"user", "add", "u"});

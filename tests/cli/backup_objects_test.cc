@@ -381,15 +381,18 @@ class BackupClocks : public BackupObjects {
   void add_segments(const std::vector<std::uint32_t>& seconds) {
     for (const std::uint32_t second : seconds) add_segment({second});
   }
-  // Returns the value at that time, and a "?" if the commands warn of a jump.
+  // Returns the value at that time, and a "?" if the commands need a flag because of a jump.
   std::string value_at(std::uint32_t second) {
     const std::string time = "@" + std::to_string(second);
-    const CliResult exported = run_cli({"export", "--from", directory_.path(), "--rev", time});
+    const CliResult exported =
+        run_cli({"export", "--from", directory_.path(), "--rev", time, "--allow-stale"});
     if (exported.out.empty()) return exported.error;
     const auto value = nlohmann::json::parse(exported.out).at("value").get<std::string>();
     const bool warns = exported.error.contains("a clock jumped");
-    const CliResult history =
-        run_cli({"history", "a", "--from", directory_.path(), "--rev", ".." + time});
+    EXPECT_EQ(run_cli({"export", "--from", directory_.path(), "--rev", time}).code,
+              warns ? ExitCode::kFailed : ExitCode::kOk);
+    const CliResult history = run_cli(
+        {"history", "a", "--from", directory_.path(), "--rev", ".." + time, "--allow-stale"});
     EXPECT_TRUE(history.out.ends_with(value + "\n")) << history.out;
     EXPECT_EQ(history.error.contains("a clock jumped"), warns) << history.error;
     return warns ? value + "?" : value;

@@ -42,7 +42,8 @@ TEST(Client, ExitsSixIfNoEndpointIsReachable) {
   EXPECT_EQ(get(dead).code, ExitCode::kUnreachable);
 }
 
-// Reads one request, sends the parts with a pause after each, and closes the connection.
+// Reads one request, sends the parts with a pause after each, and closes the connection. If there
+// are parts, it answers the client's probe first.
 class RawNode {
  public:
   explicit RawNode(std::vector<std::string> parts) {
@@ -57,6 +58,12 @@ class RawNode {
       const Descriptor connection(::accept(listener_.number(), nullptr, nullptr));
       std::array<char, 1024> request{};
       static_cast<void>(::recv(connection.number(), request.data(), request.size(), 0));
+      if (!parts.empty()) {
+        constexpr std::string_view kLive =
+            "HTTP/1.1 200 OK\r\nAnchor-Cluster-Id: ff\r\nContent-Length: 0\r\n\r\n";
+        ::send(connection.number(), kLive.data(), kLive.size(), MSG_NOSIGNAL);
+        static_cast<void>(::recv(connection.number(), request.data(), request.size(), 0));
+      }
       for (const std::string& part : parts) {
         if (::send(connection.number(), part.data(), part.size(), MSG_NOSIGNAL) < 0) return;
         std::this_thread::sleep_for(100ms);

@@ -269,14 +269,25 @@ TEST(Status, ShowsARemovedServerAsRemoved) {
   EXPECT_EQ(json[0]["role"], "Removed");
 }
 
-TEST(ClusterDigest, NamesNodesThatWereNotCompared) {
+TEST(ClusterDigest, FailsIfNodesWereNotCompared) {
   const std::string dead = dead_endpoint();
   FakeNode first(node("n1", Json::array({peer("n2", dead)})));
   const CliResult result = run_cli({"cluster", "digest", "--endpoints", first.endpoint()});
+  EXPECT_EQ(result.code, ExitCode::kFailed);
+  EXPECT_EQ(result.out, "NODE  APPLIED  DIGEST\nn1         11  d1\n");
+  EXPECT_TRUE(result.error.starts_with("anchorctl: n2 was not compared: Connection refused; "));
+  EXPECT_EQ(run_cli({"cluster", "digest", "--endpoints", dead}).code, ExitCode::kUnreachable);
+}
+
+TEST(ClusterDigest, LeavesOutServerOfAnotherCluster) {
+  FakeNode ours(node("n1", Json::array()));
+  FakeNode other(
+      node("n1", Json::array(), true, {{"cluster_id", "00000000000000ee"}, {"digest", "d2"}}));
+  const CliResult result = run_cli({"cluster", "digest", "--allow-partial", "--endpoints",
+                                    ours.endpoint() + "," + other.endpoint()});
   EXPECT_EQ(result.code, ExitCode::kOk);
   EXPECT_EQ(result.out, "NODE  APPLIED  DIGEST\nn1         11  d1\n");
-  EXPECT_EQ(result.error, "note: n2 was not compared: Connection refused\n");
-  EXPECT_EQ(run_cli({"cluster", "digest", "--endpoints", dead}).code, ExitCode::kUnreachable);
+  EXPECT_TRUE(result.error.contains("another cluster")) << result.error;
 }
 
 TEST(ClusterDigest, ExitsNineIfStatesDiffer) {

@@ -35,23 +35,14 @@ TEST(CompressionVerb, ShowsSizesDictionariesAndWhatFreesRetiredOnes) {
       << result.error;
 }
 
-TEST(CompressionVerb, KeepsOtherExcludedPrefixes) {
-  const FakeNode node(response(200, kState));
-  EXPECT_EQ(run_at(node, {"--exclude", "vault/"}).code, ExitCode::kOk);
-  EXPECT_EQ(node.requests().at(1),
-            R"(PUT /compression/excluded [{"excluded":[{"prefix":"a,b"},{"prefix":"vault/"}]}])");
-  EXPECT_EQ(run_at(node, {"--include", "a,b"}).code, ExitCode::kOk);
-  EXPECT_EQ(node.requests().at(4), R"(PUT /compression/excluded [{"excluded":[]}])");
-  EXPECT_EQ(run_at(node, {"--include", "a"}).code, ExitCode::kNotFound);
-  EXPECT_EQ(run_at(node, {"--exclude", ""}).code, ExitCode::kUsage);
-}
-
 TEST(CompressionVerb, SendsOnlyChangedPrefixesFromFeatureLevel8) {
   const FakeNode node(response(200, R"({"enabled": true, "feature_level": 8,
       "excluded": [{"prefix": "a"}, {"prefix": "b"}]})"));
   EXPECT_EQ(run_at(node, {"--exclude", "c", "--include", "a"}).code, ExitCode::kOk);
   EXPECT_EQ(node.requests().at(1),
             R"(POST /compression/excluded [{"add":[{"prefix":"c"}],"remove":[{"prefix":"a"}]}])");
+  EXPECT_EQ(run_at(node, {"--include", "d"}).code, ExitCode::kNotFound);
+  EXPECT_EQ(run_at(node, {"--exclude", ""}).code, ExitCode::kUsage);
 }
 
 TEST(CompressionVerb, NamesNextStepForOlderServerOrLevel) {

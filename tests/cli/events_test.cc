@@ -43,10 +43,17 @@ TEST(Events, AreShownIfAnotherNodeIsDown) {
   FakeNode node(events(event(1, "01.000", "n1")));
   const CliResult result =
       run_cli({"events", "--endpoints", dead_endpoint() + "," + node.endpoint()});
-  EXPECT_EQ(result.code, ExitCode::kOk);
+  EXPECT_EQ(result.code, ExitCode::kFailed);
   EXPECT_TRUE(result.out.contains("it is so"));
   EXPECT_TRUE(result.error.contains("Connection refused")) << result.error;
   EXPECT_EQ(run_cli({"events", "--endpoints", dead_endpoint()}).code, ExitCode::kUnreachable);
+}
+
+TEST(Events, FailIfThoseFromTheIdOnAreGone) {
+  FakeNode node(events(event(7, "01.000", "n1")));
+  const CliResult result = run_cli({"events", "--from", "6", "--endpoints", node.endpoint()});
+  EXPECT_EQ(result.code, ExitCode::kFailed);
+  EXPECT_TRUE(result.error.contains("before id 7")) << result.error;
 }
 
 TEST(Events, FailIfReplyIsNotFromNode) {
@@ -76,7 +83,7 @@ TEST(Events, SinceJoinsPagesOfRecordWithRecentEvents) {
   EXPECT_TRUE(result.error.contains("has dropped at least 7 of its events")) << result.error;
 }
 
-TEST(Events, SinceFallsBackToRecentEventsWithNote) {
+TEST(Events, SinceShowsRecentEventsAndFailsWithoutRecord) {
   for (const auto& [status, note] :
        {std::pair(404, "an older version"), std::pair(200, "keeps no record"),
         std::pair(503, "not sent")}) {
@@ -85,7 +92,7 @@ TEST(Events, SinceFallsBackToRecentEventsWithNote) {
       return events(event(1, "01.999", "n1") + "," + event(2, "02.000", "n1"));
     });
     const CliResult result = events_since(node);
-    EXPECT_EQ(result.code, ExitCode::kOk);
+    EXPECT_EQ(result.code, ExitCode::kFailed);
     EXPECT_EQ(result.out, event(2, "02.000", "n1") + "\n");
     EXPECT_TRUE(result.error.contains(note)) << result.error;
   }

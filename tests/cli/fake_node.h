@@ -47,6 +47,9 @@ class FakeNode final : public io::HttpHandler {
 
   std::string endpoint() const { return "127.0.0.1:" + std::to_string(server_->port()); }
 
+  // From now on, refuses requests for the members, and does not list them.
+  void hide_members() { hides_members_ = true; }
+
   // Returns requests such as "PUT /kv/a If-Match: "3" [the body]", in the order of arrival.
   std::vector<std::string> requests() const {
     const std::lock_guard lock(mutex_);
@@ -76,10 +79,15 @@ class FakeNode final : public io::HttpHandler {
   // Returns the answer to a request that clients send by themselves: for the cluster's ID or a
   // session.
   std::optional<io::HttpResponse> answer_unasked(const io::HttpRequest& request) const {
+    if (request.target == "/livez") {
+      return io::HttpResponse{
+          .status = 200, .header_lines = "Anchor-Cluster-Id: 00000000000000ff\r\n", .body = ""};
+    }
     if (request.target == "/session") {
       return io::HttpResponse{.status = 200, .body = R"({"id":1,"ttl_ms":600000})"};
     }
-    if (request.target == "/session/1") return io::HttpResponse{.status = 404, .body = ""};
+    if (request.target == "/session/1" || (request.target == "/members" && hides_members_))
+      return io::HttpResponse{.status = 404, .body = ""};
     if (request.target != "/status" || is_server_) return std::nullopt;
     return io::HttpResponse{.status = 200, .body = R"({"node_id":"n1"})"};
   }
@@ -117,6 +125,7 @@ class FakeNode final : public io::HttpHandler {
   std::unique_ptr<io::HttpServer> server_;
   std::thread thread_;
   mutable std::mutex mutex_;
+  std::atomic<bool> hides_members_ = false;
   std::vector<std::string> requests_;
   std::vector<std::string> numbers_;
 };

@@ -26,6 +26,9 @@ CliResult ask(const FakeNode& node, std::vector<std::string> words) {
 
 using Requests = std::vector<std::string>;
 
+// The read that waits for the committed state.
+constexpr const char* kCatchUp = "GET /kv/?start=0&end=0&count=true";
+
 // Answers like a cluster that accepts every change.
 io::HttpResponse willing(const io::HttpRequest& request) {
   return response(200, request.target == "/members" ? kMembers : kSuccess);
@@ -42,7 +45,7 @@ TEST(Member, ListShowsMembersAndChangeInProgress) {
             "n4  d:1      -             Learner\n");
   EXPECT_EQ(result.error, "note: change in progress: promote n4, catching_up, 61%\n");
   EXPECT_EQ(ask(node, {"member", "list", "-o", "json"}).out, std::string(kMembers) + "\n");
-  EXPECT_EQ(node.requests()[0], "GET /members");
+  EXPECT_EQ(node.requests(), (Requests{kCatchUp, "GET /members", kCatchUp, "GET /members"}));
 }
 
 TEST(Member, ListFailsOnReplyOfAnotherProgram) {
@@ -61,9 +64,11 @@ TEST(Member, ChangesAreRequestedAndReported) {
   EXPECT_EQ(ask(node, {"member", "promote", "n4"}).out, "promoted n4\n");
   EXPECT_EQ(ask(node, {"cluster", "transfer", "n1"}).out, "n1\n");
   EXPECT_EQ(ask(node, {"cluster", "transfer"}).out, "n1\n");
+  EXPECT_EQ(ask(node, {"cluster", "transfer", ""}).code, ExitCode::kUsage);
   EXPECT_EQ(
       node.requests(),
-      (Requests{"GET /members", R"(POST /join [{"id":"n5","address":"e:1","learner":false}])",
+      (Requests{kCatchUp, "GET /members",
+                R"(POST /join [{"id":"n5","address":"e:1","learner":false}])", kCatchUp,
                 "GET /members",
                 R"(POST /join [{"id":"n5","address":"e:1","http_address":")" + http +
                     R"(","learner":true}])",
@@ -88,7 +93,7 @@ TEST(Member, AddChangesAddressOnlyWithMove) {
   EXPECT_EQ(refused.code, ExitCode::kFailed);
   EXPECT_TRUE(refused.error.starts_with("anchorctl: n2 is already a member, at b:1\nhint: "))
       << refused.error;
-  EXPECT_EQ(node.requests(), Requests{"GET /members"});
+  EXPECT_EQ(node.requests(), (Requests{kCatchUp, "GET /members"}));
   EXPECT_EQ(ask(node, {"member", "add", "n2", "x:1", "--move"}).out, "moved n2 from b:1 to x:1\n");
   EXPECT_EQ(node.requests().back(), R"(POST /join [{"id":"n2","address":"x:1","learner":false}])");
   EXPECT_EQ(ask(node, {"member", "add", "n9", "x:1", "--move"}).code, ExitCode::kNotFound);

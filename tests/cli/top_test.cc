@@ -45,7 +45,8 @@ TEST(Top, OnceNamesEveryNodeAndItsRole) {
   FakeNode second(node("n2", members({})));
   FakeNode first(node("n1", members({"", second.endpoint(), dead})));
   const CliResult result = run_cli({"top", "--once", "--endpoints", first.endpoint()});
-  EXPECT_EQ(result.code, ExitCode::kOk);
+  EXPECT_EQ(result.code, ExitCode::kFailed);
+  EXPECT_TRUE(result.error.contains("is missing: n3;")) << result.error;
   EXPECT_EQ(std::ranges::count(result.out, '\n'), 30);
   for (const char* text : {"n1   * LEADER", "n2   FOLLOWER", "n3   DOWN", "DEGRADED"}) {
     EXPECT_TRUE(result.out.contains(text)) << text << "\n" << result.out;

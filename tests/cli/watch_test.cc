@@ -44,6 +44,7 @@ TEST(Watch, ContinuesWithinInterruptedRevision) {
     return response(200, put("a", 5, false) + put("b", 5, false) + put("c", 5, true) +
                              put("a", 6, true) + kResync);
   });
+  node.hide_members();
   const CliResult result =
       run_cli({"watch", "", "--prefix", "--rev", "5", "-q", "--endpoints", node.endpoint()});
   EXPECT_EQ(result.out, "5 put a v\n5 put b v\n5 put c v\n6 put a v\n");
@@ -59,6 +60,7 @@ TEST(Watch, ContinuesAfterLastSeenRevision) {
     if (asked == 2) return response(200, "event: progress\ndata: {\"revision\":77}\n\n");
     return response(200, kResync);
   });
+  node.hide_members();
   run_cli({"watch", "a", "--rev", "5", "--endpoints", node.endpoint()});
   EXPECT_EQ(node.requests(), (std::vector<std::string>{"GET /watch?key=a&from=5&progress=true",
                                                        "GET /watch?key=a&from=6&progress=true",
@@ -70,6 +72,7 @@ TEST(Watch, IgnoresProgressOfLaggingServer) {
   FakeNode node([&](const io::HttpRequest&) {
     return response(200, ++asked == 1 ? "event: progress\ndata: {\"revision\":2}\n\n" : kResync);
   });
+  node.hide_members();
   run_cli({"watch", "a", "--rev", "5", "--endpoints", node.endpoint()});
   EXPECT_EQ(node.requests().at(1), "GET /watch?key=a&from=5&progress=true");
 }
@@ -77,6 +80,7 @@ TEST(Watch, IgnoresProgressOfLaggingServer) {
 TEST(Watch, LeavesServerThatIsCutOff) {
   FakeNode cut_off(response(200, "event: progress\ndata: {\"revision\":7,\"stale\":true}\n\n"));
   FakeNode current(response(200, put("a", 8, true)));
+  current.hide_members();
   const CliResult result = run_cli({"watch", "a", "--rev", "5", "--count", "1", "--endpoints",
                                     cut_off.endpoint() + "," + current.endpoint()});
   EXPECT_EQ(result.out, "8 put a v\n");
@@ -92,6 +96,7 @@ TEST(Watch, ReportsLossAndReturnOfConnectionOnce) {
     if (++asked == 1) return response(200, put("a", 5, true));
     return asked <= kRefusals ? error_response(503, "no_leader") : response(200, kResync);
   });
+  node.hide_members();
   const CliResult result = run_cli({"watch", "a", "--rev", "5", "--timeout", "500ms", "--endpoints",
                                     dead_endpoint() + "," + node.endpoint()});
   EXPECT_TRUE(
@@ -119,6 +124,7 @@ TEST(Watch, EndsAfterGivenNumberOfChanges) {
 TEST(Watch, CountsChangesOverSeveralConnections) {
   int asked = 0;
   FakeNode node([&](const io::HttpRequest&) { return response(200, put("a", 4 + ++asked, true)); });
+  node.hide_members();
   const CliResult result =
       run_cli({"watch", "a", "--rev", "5", "--count", "3", "--endpoints", node.endpoint()});
   EXPECT_EQ(result.code, ExitCode::kOk) << result.error;

@@ -32,8 +32,6 @@ class AnchorctlAccess : public testing::Test {
       options.insert(options.end(),
                      {"--tls-ca", path("ca.crt"), "--tls-cert", path(node->id() + ".crt"),
                       "--tls-key", path(node->id() + ".key"), "--tls-client-auth", "request"});
-      // Adding the first user raises the level.
-      options.insert(options.end(), kAtFirstLevel.begin(), kAtFirstLevel.end());
       options.insert(options.end(), more.begin(), more.end());
       node->start(options);
     }
@@ -41,9 +39,7 @@ class AnchorctlAccess : public testing::Test {
   }
   // Switches access control on. Commands then run as root, unless they have the flag `shop_`.
   void enable() {
-    const cli::CliResult root = run({"user", "add", "root", "--role", "root"});
-    EXPECT_TRUE(root.error.contains("raised the feature level")) << root.error;
-    environment_["ANCHOR_TOKEN"] = root.out;
+    environment_["ANCHOR_TOKEN"] = ok({"user", "add", "root", "--role", "root"});
     ok({"role", "set", "app", "--read", "app/", "--write", "app/", "--read", "web/", "--write",
         "web/", "--write", "lock/app/"});
     shop_ = "--token=" + ok({"user", "add", "shop", "--role", "app", "-o", "raw"});
@@ -84,8 +80,9 @@ TEST_F(AnchorctlAccess, RightsOnPrefixesSufficeForKeysLeasesAndLocks) {
   ok({shop_, "put", "app/a", "1", "--lease",
       std::to_string(std::stoull(ok({shop_, "lease", "grant", "1m"})))});
   ok({shop_, "cas", "app/a", "1", "2"});
-  const auto lock =
-      spawn({"lock", "app/job", "--", program_path("anchorctl"), "get", "app/a"}, "lock");
+  const auto lock = spawn(
+      {"lock", "app/job", "--pass-credentials", "--", program_path("anchorctl"), "get", "app/a"},
+      "lock");
   EXPECT_EQ(lock->wait(), Ended{.exit_code = 0});
   EXPECT_EQ(file_text(path("lock")), "2\n");
   EXPECT_FALSE((*cluster_)[0].output().contains("access_refused"));
@@ -93,9 +90,9 @@ TEST_F(AnchorctlAccess, RightsOnPrefixesSufficeForKeysLeasesAndLocks) {
   ok({shop_, "import", "-"}, "key,value\napp/b,1\nweb/" + std::string(300, 'c') + ",2\n");
   EXPECT_EQ(ok({shop_, "count", "web/"}), "1\n");
   ok({"put", "app/leased", "1", "--ttl", "10m"});
-  const cli::CliResult exported = run({shop_, "export", "app/"});
+  const cli::CliResult exported = run({shop_, "export", "app/", "--allow-partial"});
   EXPECT_TRUE(exported.out.contains("app/leased"));
-  EXPECT_TRUE(exported.error.contains("leases of other users")) << exported.error;
+  EXPECT_TRUE(exported.error.contains("belongs to another user")) << exported.error;
   expect_failure({shop_, "put", "other", "1"}, ExitCode::kDenied, "other");
   expect_failure({shop_, "top", "--once"}, ExitCode::kDenied, "monitor");
   expect_failure({"--token=", "put", "app/a", "1"}, ExitCode::kDenied, "ANCHOR_TOKEN");

@@ -87,7 +87,7 @@ bool runs(const std::string& pid) {
 // A shell that starts a worker process, prints the worker's PID and waits for it.
 const std::string kWorker = "sleep 1000 & echo $!; wait";
 // The shell that started this worker has ended, so the worker has no parent that waits for it.
-const std::string kOrphan = "(sleep 1000 & echo $!); sleep 1000";
+const std::string kOrphan = "(sleep 1000 & echo $!); exec sleep 1000";
 
 TEST_F(Anchorctl, LockEndsCommandAndItsProcessesWhenLost) {
   const auto lock = start({"lock", "job", "--ttl", "3s", "--", "sh", "-c", kOrphan});
@@ -221,7 +221,7 @@ std::string state_of(const std::string& pid) {
 }
 
 TEST_F(Anchorctl, LockPausesCommandAndStaysHeld) {
-  const auto lock = start({"lock", "job", "--", "sh", "-c", kWorker});
+  const auto lock = start({"lock", "job", "--", "sh", "-c", "echo $$; exec sleep 1000"});
   ASSERT_TRUE(prints(1));
   const std::string worker = lines()[0];
   lock->signal(SIGTSTP);

@@ -57,7 +57,7 @@ TEST_F(BackupOfAServer, SnapshotIsTakenOnRequest) {
 // anchorctl must get a backup within its short timeout.
 using BackupAlone = BackupOfAServer;
 
-TEST_F(BackupAlone, AnchorctlAvoidsServerThatIsCutOffAndWarnsOfLastSurvivor) {
+TEST_F(BackupAlone, AnchorctlAvoidsServerThatIsCutOffAndSavesLastSurvivorOnRequest) {
   ASSERT_TRUE(cluster_.wait_until_equal());
   Node& lone = cluster_.follower();
   const std::vector<Node*> others = cluster_.others(lone);
@@ -78,8 +78,8 @@ TEST_F(BackupAlone, AnchorctlAvoidsServerThatIsCutOffAndWarnsOfLastSurvivor) {
   const std::string file = cluster_.path_of("saved");
   const auto save = [&](const char* timeout) {
     const auto saved =
-        cli::run_cli({"-q", "snapshot", "save", file, "--timeout", timeout, "--endpoints",
-                      cut_off.http_address() + "," + first.http_address()},
+        cli::run_cli({"-q", "snapshot", "save", file, "--allow-stale", "--timeout", timeout,
+                      "--endpoints", cut_off.http_address() + "," + first.http_address()},
                      "");
     EXPECT_EQ(saved.code, cli::ExitCode::kOk) << saved.error;
     EXPECT_TRUE(cli::run_cli({"export", "--from", file}, "").out.contains("second"));
@@ -101,9 +101,10 @@ TEST_F(BackupAlone, AnchorctlPrefersLastSurvivorToAnotherCluster) {
   Node& survivor = cluster_.leader();
   for (Node* node : cluster_.others(survivor)) node->kill();
   const std::string file = cluster_.path_of("saved");
-  const auto saved = cli::run_cli({"snapshot", "save", file, "--timeout", "2s", "--endpoints",
-                                   survivor.http_address() + "," + other[0].http_address()},
-                                  "");
+  const auto saved =
+      cli::run_cli({"snapshot", "save", file, "--allow-stale", "--timeout", "2s", "--endpoints",
+                    survivor.http_address() + "," + other[0].http_address()},
+                   "");
   EXPECT_TRUE(saved.error.contains("belongs to another cluster")) << saved.error;
   EXPECT_TRUE(cli::run_cli({"export", "--from", file}, "").out.contains(R"("key":"a")"));
 }

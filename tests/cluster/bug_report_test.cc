@@ -45,7 +45,8 @@ class BugReportOfCluster : public testing::Test {
   // Writes the file, checks that it gives as many incidents as its sources, and unpacks it.
   std::string bug_report(Words sources = {}) const {
     const std::string path = cluster_.path_of("bug.jsonl.gz");
-    sources.insert(sources.end(), {"--bug-report", path, "-o", "json", "--timeout", "60s"});
+    sources.insert(sources.end(),
+                   {"--bug-report", path, "--allow-partial", "-o", "json", "--timeout", "60s"});
     const cli::CliResult written = report(sources, root_);
     const cli::CliResult read = report({path, "-o", "json"}, root_);
     EXPECT_EQ(read.code, cli::ExitCode::kOk) << written.error << read.error;

@@ -358,6 +358,35 @@ TEST_F(ClientLibrary, NoticesLostLock) {
   ok(lock.unlock());
 }
 
+TEST_F(ClientLibrary, FollowsSuccessorWithoutItsLeasesLocksAndRevisions) {
+  const Client db = start();
+  ok(db.put("a", "saved"));
+  const LeaseId lease = ok(db.grant_lease(kLong));
+  const Lock lock = ok(db.lock("job", {.ttl = kLong}));
+  const std::string backup = servers_->path_of("backup");
+  const auto anchorctl = [&](const std::vector<std::string>& words) {
+    cluster::Process process(words, servers_->path_of("anchorctl.log"),
+                             {.program = program_path("anchorctl")});
+    return process.wait() == cluster::Ended{.exit_code = 0};
+  };
+  ASSERT_TRUE(anchorctl({"--endpoints", node().http_address(), "snapshot", "save", backup}));
+  node().kill();
+  node().wipe();
+  ASSERT_TRUE(anchorctl({"snapshot", "restore", backup, "--dir", node().data_directory(), "--id",
+                         node().id(), "--advertise", node().peer_address(), "--http-advertise",
+                         node().http_address()}));
+  node().start();
+  ASSERT_TRUE(servers_->wait_until_ready());
+
+  EXPECT_EQ(code(db.renew_lease(lease)), kNotFound);
+  const Revision revision = ok(db.put("b", "new")).revision;
+  EXPECT_FALSE(lock.held());
+  EXPECT_EQ(code(db.put("c", "1", {.lease = lease})), kNotFound);
+  EXPECT_EQ(code(db.revoke_lease(lease)), kNotFound);
+  EXPECT_EQ(code(db.watch("a", {.from = revision + 1000}, take_all)), kCompacted);
+  ok(db.renew_lease(ok(db.grant_lease(kLong))));
+}
+
 TEST_F(ClientLibrary, UsesTlsTokensAndCertificates) {
   servers_.emplace(1);
   const cluster::TestAuthority authority("ca");

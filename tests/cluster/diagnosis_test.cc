@@ -62,7 +62,9 @@ TEST_F(SharedDiagnosis, FollowsFailuresAndRecovery) {
   cluster_[1].kill();
   expect_everywhere("DEGRADED: n2 does not answer; one more failure stops writes | start n2");
   cluster_[0].pause();
-  expect_everywhere("NO QUORUM: n1 and n2 do not answer");
+  expect_everywhere(
+      "NO QUORUM: n1 and n2 do not answer; 1 of 3 voters answers, writes need 2 | start n2 with "
+      "its data directory; n1 is frozen or cut off");
   EXPECT_EQ(cluster_[2].status()->at("diagnosis").at("missing"), json({"n1", "n2"}));
   cluster_[0].resume();
   cluster_[1].start();

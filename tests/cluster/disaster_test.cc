@@ -172,7 +172,8 @@ class Disaster : public testing::TestWithParam<std::string> {
     std::set<std::string> values;
     for (const auto& entry : fs::directory_iterator(cluster_.path_of(""))) {
       if (entry.is_directory())
-        values.insert(run({"export", "--from", entry.path(), "--format", "csv"}).out);
+        values.insert(
+            run({"export", "--from", entry.path(), "--format", "csv", "--allow-stale"}).out);
     }
     return values;
   }

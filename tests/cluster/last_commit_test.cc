@@ -78,7 +78,8 @@ TEST(LastCommit, FetchedWriteSurvivesSecondCrash) {
   lost.holder.kill();
   lost.damaged.kill();
   EXPECT_TRUE(contents_of_file(directory + "/raft.wal") == log);
-  EXPECT_TRUE(cli::run_cli({"export", "--from", directory}).out.contains("<acknowledged>"));
+  EXPECT_TRUE(cli::run_cli({"export", "--from", directory, "--allow-stale"})
+                  .out.contains("<acknowledged>"));
   lost.damaged.start({"--torn-commit-grace", "1s"});
   lost.lagging.start();
   ASSERT_TRUE(cluster.wait_until_ready()) << lost.damaged.output();

@@ -191,8 +191,8 @@ TEST_F(MovingData, RecoverUsesLogUpToDamagedEntry) {
   const std::string directory = first_.data_directory();
   EXPECT_EQ(run(first_, {"export", "--from", directory}).code, ExitCode::kLocalFile);
   EXPECT_TRUE(output(first_, {"recover", directory}).contains("entries 6 to 7 of " + directory));
-  EXPECT_TRUE(
-      output(first_, {"recover", "--keep", directory, "--yes"}).contains("of the log is damaged"));
+  EXPECT_TRUE(output(first_, {"recover", "--keep", directory, "--yes", "--allow-partial"})
+                  .contains("of the log is damaged"));
   EXPECT_EQ(output(first_, {"export", "--from", directory + ".recovered", "--format", "csv"}),
             "key,value\nbefore,1\n");
 }

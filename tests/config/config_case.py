@@ -81,6 +81,12 @@ class ConfigCase(BackupCase):
     def sync(self, *options, code=0):
         return self.ctl("sync", self.source, "app", "--timeout", "60s", *options, code=code)
 
+    def paste(self, said, after, more="", code=0):
+        """Gives a shell the command that follows the text `after` in a message."""
+        command = said.split(after)[1].splitlines()[0]
+        path = {"PATH": f"{PROGRAMS}:{os.environ['PATH']}"}
+        return self.ctl("-c", f"{command} {more}", program="bash", environment=path, code=code)
+
     def values(self, prefix="app/"):
         def bytes_of(item, name, encoding):
             return base64.b64decode(item[name]) if encoding in item else item[name].encode()

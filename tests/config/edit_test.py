@@ -41,7 +41,7 @@ class Edit(ConfigCase):
         said = self.edit("app/a", 'echo mine >"$1"; anchorctl put app/a theirs', code=4).error
         self.assertEqual(self.values(), {"a": b"theirs"})
         self.assertEqual(Path(re.search(r"your text is in (\S+)", said)[1]).read_text(), "mine")
-        self.ctl(*said.split("to write it: anchorctl ")[1].split())
+        self.paste(said, "to write it: ")
         self.assertEqual(self.values(), {"a": b"mine"})
         self.edit("app/new", 'echo second >"$1"; anchorctl put app/new theirs', code=4)
         self.edit("app/a", 'echo third >"$1"; anchorctl del app/a', code=4)
@@ -61,6 +61,15 @@ class Edit(ConfigCase):
         self.assertEqual((edit.finish()[0], self.values()), (0, {"a": b'{"a": 2}'}))
         self.edit("app/a", 'echo "{" >"$1"', "--yes")
         self.edit("app/a", 'echo "{{" >"$1"')
+
+    def test_byte_order_mark_and_crlf_change_no_check(self):
+        mark = r"\357\273\277"
+        self.put("app/a", b'\xef\xbb\xbf{\r\n"a": 1}\r\n')
+        broken = self.edit("app/a", rf"""printf '{mark}{{\r\n"a": }}\r\n' >"$1" """, code=1)
+        self.assertIn("line 2", broken.error)
+        self.assertIn("empty", self.edit("app/a", f"""printf '{mark}' >"$1" """, code=1).error)
+        self.edit("app/a", rf"""printf '{mark}[\r\n2]\r\n' >"$1" """)
+        self.assertEqual(self.values(), {"a": b"\xef\xbb\xbf[\r\n2]\r\n"})
 
     def test_keeps_lease_and_refuses_binary_values(self):
         lease = int(self.ctl("lease", "grant", "10m").out)

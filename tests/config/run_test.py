@@ -29,7 +29,18 @@ class Run(ConfigCase):
             "large": "x" * 200_000,
         }.items():
             self.put("app/" + key, value)
-        variables, said = self.variables("--env", "app")
+        refused = self.ctl("run", "-q", "--env", "app", "--", "echo", "ran", code=1)
+        self.assertEqual(refused.out, "")
+        for part in (
+            "app/db_host",
+            "app/größe",
+            "app/a=b",
+            "app/zero",
+            "app/large",
+            "--allow-partial",
+        ):
+            self.assertIn(part, refused.error)
+        variables, said = self.variables("--env", "app", "--allow-partial")
         self.assertEqual(
             {name: value for name, value in variables.items() if name.startswith(("APP", "LD_P"))},
             {
@@ -49,6 +60,24 @@ class Run(ConfigCase):
         self.assertEqual(
             (named["PGHOST"], named["pem"], named.get("APP_PEM")), ("db1", "a\nb\n", None)
         )
+
+    def test_key_that_var_names_is_not_left_out(self):
+        self.put("app/größe", "1")
+        self.assertIn("app/größe", self.ctl("run", "--env", "app", "--", "true", code=1).error)
+        variables, said = self.variables("--env", "app", "--var-prefix", "A", "--var", "S=größe")
+        self.assertEqual((variables["S"], said), ("1", ""))
+
+    def test_restart_keeps_a_variable_whose_new_value_cannot_be_delivered(self):
+        self.put("app/a", "1")
+        self.put("app/b", "1")
+        script = 'echo "started with $APP_A and $APP_B"; exec sleep 600'
+        run = self.background("run", "--env", "app", "--restart", "--", "sh", "-c", script)
+        run.says("started with 1 and 1")
+        self.put("app/a", "\0")
+        run.says("left out the key 'app/a'")
+        self.put("app/b", "2")
+        run.says("started with 1 and 2")
+        self.assertEqual(run.output().count("started with"), 2)
 
     def test_command_does_not_start_without_its_settings(self):
         self.put("app/a", "1")
@@ -86,13 +115,6 @@ class Run(ConfigCase):
         run.child.send_signal(signal.SIGHUP)
         run.says("reloaded")
         self.assertEqual(run.stop(), 7)
-
-    def test_passes_credentials_only_on_request(self):
-        self.put("app/a", "1")
-        anna = self.user_with("--read", "app/")
-        self.assertNotIn("ANCHOR_TOKEN", self.variables("--env", "app", environment=anna)[0])
-        passed = self.variables("--env", "app", "--pass-credentials", environment=anna)[0]
-        self.assertEqual(passed["ANCHOR_TOKEN"], anna["ANCHOR_TOKEN"])
 
     def test_restarts_only_for_changed_variables(self):
         self.put("app/a", "1")
@@ -177,3 +199,51 @@ class Run(ConfigCase):
         done = self.ctl("run", "--register", "up=yes", "--ttl", "1h", *command, "get", "up")
         self.assertEqual(done.out, "yes\n")
         self.ctl("get", "up", code=3)
+
+    def registered(self, value, script=SERVICE, options=()):
+        key = ("--register", f"up/me={value}", "--ttl", "1h")
+        run = self.background("run", *key, *options, "--", "sh", "-c", script)
+        run.says("started")
+        return run
+
+    def test_failed_start_hands_the_key_back(self):
+        first = self.registered("first")
+        before = json.loads(self.ctl("get", "up/me", "-o", "json").out)
+        # The first process cannot repair anything.
+        first.child.send_signal(signal.SIGSTOP)
+        self.put("up/permanent", "1")
+        for rest, code in (
+            (("--", "false"), 1),
+            (("--", "no-such-program"), 10),
+            (("--register", "up/permanent=2", "--", "true"), 4),
+        ):
+            self.ctl("run", "--register", "up/me=second", *rest, code=code)
+            after = json.loads(self.ctl("get", "up/me", "-o", "json").out)
+            for field in ("value", "lease", "create_revision"):
+                self.assertEqual(after[field], before[field])
+
+    def test_end_leaves_the_key_of_a_later_process(self):
+        first, second, third = map(self.registered, ("first", "second", "third"))
+        second.stop()
+        first.stop()
+        self.assertEqual(self.values("up/"), {"me": b"third"})
+        third.stop()
+        self.assertEqual(self.values("up/"), {})
+
+    def test_key_is_withdrawn_while_the_command_drains(self):
+        self.put("app/a", "1")
+        go = self.path("go")
+        script = "trap 'echo draining' TERM; echo started; "
+        script += f"until rm {go} 2>/dev/null; do sleep 0.05; done"
+        run = self.registered("yes", script, ("--env", "app", "--restart", "--grace", "1h"))
+        self.put("app/a", "2")
+        run.says("draining")
+        eventually(lambda: self.values("up/") == {})
+        go.touch()
+        run.says("started", 2)
+        eventually(lambda: self.values("up/") == {"me": b"yes"})
+        run.child.send_signal(signal.SIGTERM)
+        run.says("draining", 2)
+        eventually(lambda: run.runs() and self.values("up/") == {})
+        go.touch()
+        self.assertEqual((run.wait(), self.values("up/")), (0, {}))

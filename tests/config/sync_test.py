@@ -2,7 +2,6 @@
 
 import json
 import os
-import shlex
 
 from config_case import ConfigCase, files_in, write_files
 from harness import ask
@@ -34,7 +33,7 @@ class Sync(ConfigCase):
         self.sync("--check")
         self.assertFalse(json.loads(self.sync("-o", "json").out)["written"])
 
-        self.ctl(*done.error.split("to undo this: anchorctl ")[1].split(), "--yes")
+        self.paste(done.error, "to undo this: ", "--yes")
         self.assertEqual(self.values(), {"same": b"1", "changed": b"old secret", "deleted": b"x"})
 
     def test_odd_files_reach_a_mirror_unchanged(self):
@@ -50,34 +49,26 @@ class Sync(ConfigCase):
             os.fsdecode(b"latin\xe4"): b"5",
             ".hidden/..data": b"6",
             "x" * 254 + "%/y": b"7",
-            "app.conf~": b"8",
         }
         write_files(self.source, files)
         (self.source / "no files").mkdir()
-        self.assertIn("editor's backups", self.sync("--yes").error)
+        self.sync("--yes")
         self.assertEqual(self.values(), files)
         self.ctl("mirror", "app", self.path("out"), "--once")
         self.assertEqual(files_in(self.path("out/current")), files)
         self.ctl("sync", self.path("out/current"), "app/", "--check")
 
-    def test_leaves_out_git_and_what_is_excluded(self):
-        write_files(self.source, {".git/config": "token", "sub/.git": "gitdir", ".gitignore": ""})
-        self.assertIn("warning: the files of .git", self.ctl("import", self.source, "-q").error)
+    def test_leaves_out_what_is_excluded(self):
         write_files(self.source, {"a.md": "", "x/b.md": "", "notes/old/c": "", "x/notes/old/d": ""})
-        self.put("app/.git/config", "imported by mistake")
         self.put("app/gone.md", "stays")
         self.put("app/notes/old/gone", "stays")
         for pattern in (self.source / "notes", "x/**/d", "x/**/d/**", ""):
             self.sync("--yes", "--exclude", pattern, code=2)
         said = self.sync("--yes", "--exclude", "**/*.md", "--exclude", "./notes/old/").error
-        self.assertEqual(
-            sorted(self.values()), [".gitignore", "gone.md", "notes/old/gone", "x/notes/old/d"]
-        )
+        self.assertEqual(sorted(self.values()), ["gone.md", "notes/old/gone", "x/notes/old/d"])
         self.put("app/new.md", "stays too")
-        self.ctl(*shlex.split(said.split("to undo this: anchorctl ")[1]), "--yes")
-        self.assertEqual(
-            sorted(self.values()), [".git/config", "gone.md", "new.md", "notes/old/gone"]
-        )
+        self.paste(said, "to undo this: ", "--yes")
+        self.assertEqual(sorted(self.values()), ["gone.md", "new.md", "notes/old/gone"])
 
     def test_refuses_what_cannot_be_a_key(self):
         write_files(self.source, {"a": "1"})
@@ -102,27 +93,31 @@ class Sync(ConfigCase):
         self.put("app/alive", "1", "--ttl", "10m")
         self.put("app/taken", "leased", "--ttl", "10m")
         write_files(self.source, {"taken": "file", "a": "1"})
-        self.assertIn("'app/taken'", self.sync("--yes", "-q").error)
+        self.assertRegex(self.sync("--yes", "-q", code=1).error, "'app/taken'.*--allow-partial")
+        self.assertNotIn("a", self.values())
+        self.assertIn("'app/taken'", self.sync("--yes", "-q", "--allow-partial").error)
+        self.sync("--yes", code=1)
         self.assertEqual(self.values(), {"a": b"1", "alive": b"1", "taken": b"leased"})
         self.sync("--check", code=4)
         self.assertEqual(ask(self.servers[0].port, "POST", "/lock/job?ttl=10m")[0], 200)
         held = self.values("lock/job/")
-        self.ctl("sync", self.source, "lock/job", "--yes")
+        self.ctl("sync", self.source, "lock/job", "--yes", "--allow-partial")
         self.assertLessEqual(held.items(), self.values("lock/job/").items())
 
     def test_several_transactions_and_emptying_need_flags(self):
-        write_files(self.source, {str(i): "v" for i in range(128)})
+        write_files(self.source, {str(i): "v" * 500 for i in range(2048)})
         self.assertIn("at revision 2\n", self.sync("--yes").out)
-        write_files(self.source, {str(i): "w" for i in range(128)} | {"large": bytes(1_200_000)})
-        self.assertIn("--in-steps", self.sync("--yes", code=2).error)
+        for more in ({"0": "w", "large": bytes(1_200_000)}, {str(i): "w" for i in range(2049)}):
+            write_files(self.source, more)
+            self.assertIn("--in-steps", self.sync("--yes", "-q", code=2).error)
         self.assertEqual(self.revision(), 2)
         self.sync("--yes", "--in-steps")
         self.assertEqual(self.values(), files_in(self.source))
         self.source = self.path("empty")
-        write_files(self.source, {".git/HEAD": ""})
+        write_files(self.source, {".gitkeep": "", "sub/.keep": ""})
         self.assertIn("--allow-empty", self.sync("--yes", "--in-steps", code=2).error)
         self.sync("--yes", "--in-steps", "--allow-empty")
-        self.assertEqual(self.values(), {})
+        self.assertEqual(self.values(), files_in(self.source))
 
     def test_writes_nothing_if_a_shown_key_changes_during_the_question(self):
         self.put("app/a", f"log: info\n{SETTINGS}")
@@ -135,6 +130,110 @@ class Sync(ConfigCase):
         os.write(sync.master, b"y\n")
         self.assertEqual(sync.finish()[0], 4)
         self.assertEqual(self.revision(), theirs)
+
+
+class Transactions(ConfigCase):
+    def test_low_feature_level_needs_steps(self):
+        write_files(self.source, {str(i): "v" for i in range(300)})
+        for level in ("1", "4"):
+            self.start_cluster(options=["--feature-level", level], name=f"level{level}")
+            self.assertRegex(self.sync("--yes", code=2).error, "feature level 5.*--in-steps")
+            self.assertEqual(self.revision(), 1)
+            said = self.sync("--yes", "--in-steps").error
+            self.assertEqual((self.revision(), len(self.values())), (4, 300))
+            self.paste(said, "to undo this: ", "--yes")
+            self.assertEqual(self.values(), {})
+
+    def test_server_takes_4096_elements_that_fit_into_a_log_entry(self):
+        def status(count, key_bytes):
+            deletes = [{"op": "delete", "key": str(i).zfill(key_bytes)} for i in range(count)]
+            return ask(self.servers[0].port, "POST", "/txn", json.dumps({"success": deletes}))[0]
+
+        self.assertEqual([status(4096, 380), status(4097, 4), status(4096, 480)], [200, 400, 413])
+
+
+class Undo(ConfigCase):
+    def publish(self, files, *options):
+        write_files(self.source, files)
+        return self.sync("--yes", *options).error
+
+    def test_takes_back_only_its_change(self):
+        self.publish({"same": "1", "changed": "1", "deleted": "1"})
+        (self.source / "deleted").unlink()
+        said = self.publish({"changed": "2", "created": "2"})
+        for key in ("app/same", "app/new"):
+            self.put(key, "theirs")
+        theirs = {"same": b"theirs", "new": b"theirs"}
+        undone = self.paste(said, "to undo this: ", "--yes")
+        self.assertEqual(self.values(), theirs | {"changed": b"1", "deleted": b"1"})
+        self.assertIn("nothing to write", self.paste(said, "to undo this: ", "--yes").error)
+        self.paste(undone.error, "to undo this: ", "--yes")
+        self.assertEqual(self.values(), theirs | {"changed": b"2", "created": b"2"})
+
+    def test_refuses_keys_that_have_changed_since(self):
+        self.publish({"a": "1", "b": "1", "c": "1", "d": "1"})
+        (self.source / "c").unlink()
+        said = self.publish({"a": "2", "b": "2", "d": "2", "e": "2"})
+        self.ctl("del", "app/b")
+        for key in ("app/a", "app/c", "app/e"):
+            last = self.put(key, "theirs")
+        refused = self.paste(said, "to undo this: ", "--yes", code=4).error
+        self.assertRegex(refused, "'app/a', 'app/b', 'app/c', 'app/e'.*--allow-partial")
+        self.assertEqual(self.revision(), last)
+        self.paste(said, "to undo this: ", "--yes --allow-partial")
+        self.assertEqual(self.values(), dict.fromkeys("ace", b"theirs") | {"d": b"1"})
+
+    def test_refuses_a_key_that_was_created_and_deleted_since(self):
+        self.publish({"a": "1", "b": "1"})
+        (self.source / "b").unlink()
+        said = self.publish({})
+        self.put("app/b", "theirs")
+        self.ctl("del", "app/b")
+        self.paste(said, "to undo this: ", "--yes", code=4)
+
+    def test_spares_writes_between_its_revisions(self):
+        for key in ("app/a", "app/b", "app/c"):
+            self.put(key, "old")
+        first = self.put("app/a", "mine")
+        self.ctl("del", "app/b")
+        last = self.put("app/c", "mine")
+        self.ctl("revert", "app", "--undo", f"{first},{last}", "--yes")
+        self.assertEqual(self.values(), {"a": b"old", "c": b"old"})
+        self.ctl("revert", "other", "--undo", first, "--yes", code=3)
+        for wrong in ("1", "5-4", "5,5", "x", ""):
+            self.ctl("revert", "app", "--undo", wrong, "--yes", code=2)
+
+    def test_compacted_history_deletes_nothing(self):
+        self.publish({"a": "1"})
+        said = self.publish({"a": "2"})
+        self.ctl("compact", self.put("other", "1"))
+        self.assertIn("--from URL", self.paste(said, "to undo this: ", "--yes", code=1).error)
+        self.assertEqual(self.values(), {"a": b"2"})
+
+    def test_is_quoted_for_a_shell(self):
+        write_files(self.source, {"a": "1"})
+        for prefix in ("it's $(false) *", "-x", "two\nlines\\'", os.fsdecode(b"\xff")):
+            said = self.ctl("sync", "--yes", "--", self.source, prefix).error
+            self.paste(
+                said.replace("anchorctl ", "anchorctl -q ").replace(" revert ", " revert -y "),
+                "to undo this: ",
+            )
+            self.assertEqual(self.ctl("count").out, "0\n")
+
+    def test_reaches_only_its_cluster_and_shows_no_token(self):
+        anna = self.user_with("--read", "app/", "--write", "app/")
+        said = self.publish({"a": "1"}, "--token", anna["ANCHOR_TOKEN"])
+        self.assertNotIn(anna["ANCHOR_TOKEN"], said)
+        first = self.environment
+        self.environment = {}
+        self.start_cluster(name="other")
+        self.put("app/a", "1")
+        moved = said.replace(first["ANCHOR_ENDPOINTS"], self.environment["ANCHOR_ENDPOINTS"])
+        self.paste(moved, "to undo this: ", "--yes", code=2)
+        self.environment |= anna
+        self.paste(said, "to undo this: ", "--yes")
+        self.environment = first
+        self.assertEqual(self.values(), {})
 
 
 class Lines(ConfigCase):

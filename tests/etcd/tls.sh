@@ -242,6 +242,8 @@ rolling_change() {
   all_serve
   for n in 1 2; do
     update_url "$n" "$n" https
+    # After SIGKILL, the member might not know that the update is committed.
+    expect 0 cluster stop "$n"
     start "$n" https "peer$n"
     all_serve
   done
@@ -255,6 +257,7 @@ rolling_change() {
   all_serve
   for n in 2 1; do
     update_url "$n" "$n" http
+    expect 0 cluster stop "$n"
     start "$n" http "peer$n"
     all_serve
   done

@@ -5,6 +5,7 @@ Needs busybox, openssl, helm in the variable HELM, and the directory of anchor i
 
 import json
 import os
+import shutil
 import signal
 import socket
 import ssl
@@ -264,6 +265,31 @@ class CertManager(unittest.TestCase):
         self.renew()
         self.grow_and_shrink()
         self.lose_quorum()
+
+    def test_restore_in_place_serves_only_when_the_old_servers_have_stopped(self):
+        self.create_cluster()
+        self.ctl("put", "greeting", "saved")
+        self.ctl("snapshot", "save", "/run/snapshot")
+        self.ctl("put", "greeting", "later")
+        first, *others = self.servers
+
+        def empty(pod):
+            pod.stop()
+            shutil.rmtree(pod.root / "var/lib/anchor")
+
+        empty(first)
+        member = ("--id=anchor-0", f"--advertise=anchor-0.{PEERS}:9001")
+        self.ctl("snapshot", "restore", "/run/snapshot", "--dir=/var/lib/anchor", *member)
+        first.start()
+        self.assertEqual(first.process.wait(60), 11)
+        for pod in others:
+            eventually(lambda: pod.probe("readiness"))
+        for pod in others:
+            empty(pod)
+        for pod in self.servers:
+            pod.start()
+        eventually(lambda: self.voters() == 3)
+        self.assertEqual(self.ctl("get", "greeting").strip(), "saved")
 
     def test_servers_and_hook_work_while_only_one_secret_has_the_new_key_of_the_ca(self):
         self.certify([1, 2])

@@ -159,7 +159,10 @@ void ApiDocument::check_headers(const Json& response, const HttpAnswer& answer,
                                 Faults& faults) const {
   const Json described = response.value("headers", Json::object());
   for (const auto& [name, value] : answer.headers) {
-    if (!is_of_http(name) && !described.contains(name)) {
+    // The description of /livez says that its refusals show the cluster too.
+    const bool is_general =
+        is_of_http(name) || (name == "Anchor-Cluster-Id" && answer.status >= 400);
+    if (!is_general && !described.contains(name)) {
       faults.push_back("the header " + name + " is not described");
     }
   }

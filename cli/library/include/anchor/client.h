@@ -55,6 +55,8 @@ struct Options {
   std::string ca_file{};  // if empty, the system's CAs are trusted
   std::string certificate_file{};
   std::string key_file{};  // without a passphrase
+  // Instead of `token`. The file is read again when a server refuses its token.
+  std::string token_file{};
 };
 
 struct KeyValue {
