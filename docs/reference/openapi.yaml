@@ -30,7 +30,8 @@ info:
 
     **All requests.** A path that is not described here gets 404. A method that the path does not
     support gets 405, with `Allow`. Query parameters and JSON fields that are unknown or given twice
-    get 400, and so do bodies and sessions where they have no meaning.
+    get 400, and so do bodies and sessions where they have no meaning. A request whose header
+    `Anchor-Cluster` names another cluster than the server's gets 421, `other_cluster`.
   license:
     name: MIT
     identifier: MIT
@@ -1795,7 +1796,9 @@ paths:
       operationId: getLiveness
       tags: [health]
       summary: Checks whether the process works
-      description: This check never depends on other servers.
+      description: >-
+        This check never depends on other servers. A server that is in a cluster shows the cluster's
+        id in the last line, and in the header `Anchor-Cluster-Id`, which refusals have too.
       security: []
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
@@ -2724,7 +2727,11 @@ components:
     Healthy:
       description: >-
         All checks that are not excluded have passed. The answer has one line for each check.
-      headers: *uncached
+      headers: &healthy
+        Cache-Control: {$ref: '#/components/headers/CacheControl'}
+        Anchor-Cluster-Id:
+          description: The id of the server's cluster. Only `/livez` shows it.
+          schema: {$ref: '#/components/schemas/Hash'}
       content:
         text/plain:
           schema: {$ref: '#/components/schemas/HealthLines'}
@@ -3052,7 +3059,7 @@ components:
         application/json: {}
     HealthyHead:
       description: All checks that are not excluded have passed.
-      headers: *uncached
+      headers: *healthy
       content:
         text/plain: {}
 
