@@ -6,6 +6,11 @@ namespace anchor::kv {
 
 // The newest feature level that this version knows.
 inline constexpr std::uint64_t kFeatureLevel = 8;
+// The lowest level at which this version leads, saves snapshots and creates clusters. Data of lower
+// levels is still read and replayed, and then raised.
+inline constexpr std::uint64_t kLowestLevel = 6;
+// The highest level of the oldest release whose servers and agents this version works with, 0.5.0.
+inline constexpr std::uint64_t kOldestPeerLevel = 7;
 
 // What a cluster may do only from some feature level on, because older servers cannot.
 enum class Capability : std::uint8_t {
