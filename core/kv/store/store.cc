@@ -217,6 +217,10 @@ CommandResult Store::change_settings(const ChangeSettings& command) {
   return SettingsChanged{settings_};
 }
 
+void Store::raise_to_lowest_level() {
+  if (settings_.feature_level < kLowestLevel) change_settings({kv::raise_to_lowest_level()});
+}
+
 CommandResult Store::compact(const Compact& command) {
   if (command.revision > revision_) return Unmet{Unmet::Reason::kFutureRevision};
   if (command.revision <= compaction_ && compaction_ != Revision()) {

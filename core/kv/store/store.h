@@ -43,6 +43,9 @@ class Store : public StoreState {
   // Drops the keys, their history, the leases and the dictionaries, but keeps the users and the
   // settings. The state is then that of no other replica, and must be replaced.
   void drop_keys();
+  // Has the effect of the command with kv::raise_to_lowest_level() if the level is below
+  // kLowestLevel, and none otherwise. It is for states that are not replicated yet.
+  void raise_to_lowest_level();
   // Returns this state at `level`, or at its own if that is lower. It serves only to write a
   // snapshot for older programs. Requires: `level` is at least kLastPlainLevel.
   Store lowered_to(std::uint64_t level) const;

@@ -44,6 +44,10 @@ std::uint64_t feature_level_in(const std::vector<SettingValue>& values) {
   return settings.feature_level;
 }
 
+std::vector<SettingValue> raise_to_lowest_level() {
+  return {{"feature_level", kLowestLevel}, {"compression", 0}};
+}
+
 std::uint64_t hash_settings(const Settings& settings) {
   std::uint64_t hash = 0;
   for (const Setting& setting : required_settings(settings))

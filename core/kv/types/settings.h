@@ -85,6 +85,11 @@ bool change(Settings& settings, const std::vector<SettingValue>& values);
 // Returns the feature level that the values set; 1 if they set none or are invalid.
 std::uint64_t feature_level_in(const std::vector<SettingValue>& values);
 
+// Returns the values of the command that raises a lower level to kLowestLevel. They turn
+// compression off, because a dictionary would be trained on values that nobody has had the chance
+// to exclude.
+std::vector<SettingValue> raise_to_lowest_level();
+
 std::uint64_t hash_settings(const Settings& settings);
 
 }  // namespace anchor::kv
