@@ -25,6 +25,35 @@ std::optional<kv::ChangeRefused> refuse_feature_level(const ReplicaState& replic
                                "; upgrade, start or remove them first"};
 }
 
+void LowestLevel::raise(ReplicaState& replica) {
+  const raft::Raft& raft = replica.raft;
+  if (!raft.is_leader() || raised_in_ == raft.term() || !replica.serves()) return;
+  // An earlier term may have left an operator's raise in the log, whose compression must stay on.
+  if (raft.log().term_at(replica.applied_index) != raft.term()) return;
+  if (!replica.propose(kv::ChangeSettings{kv::raise_to_lowest_level()})) return;
+  raised_in_ = raft.term();
+  replica.events.push_back(raft::LevelRaised{
+      .term = raft.term(), .from = replica.store.settings().feature_level, .to = kv::kLowestLevel});
+}
+
+bool LowestLevel::asks_to_lead(const ReplicaState& replica) {
+  // Each failed transfer holds up writes for an election timeout.
+  constexpr int kTimeoutsBetweenRequests = 30;
+  const raft::State& state = replica.raft.state();
+  if (!replica.leader || !state.is_voter() || !replica.serves() || replica.now < next_request_)
+    return false;
+  const raft::ServerStart* leader = state.member_records.connected(replica.leader->peer);
+  if (leader == nullptr || leader->feature_level > kv::kOldestPeerLevel) return false;
+  // A voter that is not connected may be too old for this server, and would lose its leader.
+  const auto is_missing = [&](const raft::Member& member) {
+    return member.peer() != state.self && state.configuration().is_voter(member.id) &&
+           state.member_records.connected(member.peer()) == nullptr;
+  };
+  if (std::ranges::any_of(state.configuration().members, is_missing)) return false;
+  next_request_ = replica.now + kTimeoutsBetweenRequests * state.timeout;
+  return true;
+}
+
 void FeatureNotes::note_state(ReplicaState& replica) {
   const kv::Access& access = replica.store.access();
   note_.level = std::max(note_.level, replica.store.settings().feature_level);

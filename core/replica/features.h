@@ -15,6 +15,23 @@ namespace anchor {
 std::optional<kv::ChangeRefused> refuse_feature_level(const ReplicaState& replica,
                                                       std::uint64_t level);
 
+// Brings a cluster with data of an old release to kv::kLowestLevel. Below that level, this server
+// saves no snapshot, and as leader lets clients' commands wait (ReplicaState::admits).
+//
+// A leader raises the level without asking the members, since every supported release knows it. A
+// leader of version 0.5.0 does not, so its followers ask for the leadership.
+class LowestLevel {
+ public:
+  // Proposes the raise if it is due. Call after entries were applied.
+  void raise(ReplicaState& replica);
+  // Returns whether to ask for the leadership now. Requires: this server has caught up.
+  bool asks_to_lead(const ReplicaState& replica);
+
+ private:
+  raft::Term raised_in_;
+  Instant next_request_{};
+};
+
 // Keeps a note of the feature level, of access control and of the members on this server's disk.
 class FeatureNotes {
  public:

@@ -117,11 +117,18 @@ void Replica::advance() {
   leases_.confirm_leadership(state_);
   state_.raft.advance();
   apply_committed();
+  if (state_.awaits_raise()) advance_raise();
   serve_reads();
   requests_.advance_locks(state_);
   update_leader();
   // Proposals whose entries were cut from the log go to the next leader.
   hand_over_requests();
+}
+
+void Replica::advance_raise() {
+  lowest_level_.raise(state_);
+  if (data_age() && leader_contact_.takes_requests(state_) && lowest_level_.asks_to_lead(state_))
+    leader_contact_.ask_for_leadership(state_);
 }
 
 std::optional<Instant> Replica::deadline() const {

@@ -113,6 +113,7 @@ class Replica {
   void make_room_for(const raft::SnapshotFile& file);
   void replace_state(kv::Store store);
   void advance();
+  void advance_raise();
   void update_leader();
   void hand_over_requests();
   bool hand_over_queued(Lane lane);
@@ -127,6 +128,7 @@ class Replica {
 
   FeatureNotes features_;
   ReplicaState state_;
+  LowestLevel lowest_level_;
   ClientRequests requests_;
   LeaderContact leader_contact_;
   ReceivedForwards received_forwards_;

@@ -49,8 +49,7 @@ struct ReplicaOptions {
   std::size_t leases_per_step = 1000;
   // A snapshot is taken after this many bytes of entries.
   std::uint64_t snapshot_bytes = 64 << 20;
-  // With kv::Capability::kLongLog, the snapshot of a larger state waits for up to this many bytes
-  // of entries (SnapshotSchedule).
+  // The snapshot of a larger state waits for up to this many bytes of entries (SnapshotSchedule).
   std::uint64_t long_log_bytes = 0;
   // The size of the pages in which the log is stored.
   std::uint64_t log_page_bytes = 4096;
@@ -89,16 +88,19 @@ struct ReplicaState {
 
   // Returns whether `store` is right, as far as is known (Replica::serves).
   bool serves() const { return raft.state().trusts_state(); }
+  // Returns whether the store has not reached kv::kLowestLevel yet (LowestLevel).
+  bool awaits_raise() const { return store.settings().feature_level < kv::kLowestLevel; }
   // Returns whether this server, as leader, would accept writes. While it would not, sessions and
   // leases must not expire, because clients cannot renew them.
-  bool accepts_writes() const { return !stopping && !raft.transferring() && serves(); }
+  bool accepts_writes() const {
+    return !stopping && !raft.transferring() && serves() && !awaits_raise();
+  }
   // Proposes a command of the leader itself. Returns whether it is in the log now.
   bool propose(const kv::Command& command) {
     return append(kv::encode_command(command, Caller::server())).has_value();
   }
   // Proposes an encoded command.
   std::expected<raft::LogPosition, raft::ProposalRefused> append(const Bytes& command) {
-    if (!store.settings().has(kv::Capability::kLoggedTime)) return raft.propose(command);
     return dates.propose(raft, command, now);
   }
 
@@ -124,7 +126,8 @@ struct ReplicaState {
   // Returns whether a request of this lane may be proposed now. Requires: this server leads.
   bool admits(Lane lane) const {
     if (raft.transferring()) return false;
-    return lane == Lane::kNoCommand || (unapplied.admits(lane, raft) && !writes_delayed_until());
+    if (lane == Lane::kNoCommand) return true;
+    return !awaits_raise() && unapplied.admits(lane, raft) && !writes_delayed_until();
   }
 
   const ReplicaOptions options;

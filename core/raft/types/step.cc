@@ -89,6 +89,13 @@ struct Describe {
     return "serving again: the data at index " + std::to_string(event.index.value()) +
            " matches the majority's";
   }
+  std::string operator()(const LevelRaised& event) const {
+    return "raising the feature level from " + std::to_string(event.from) + " to " +
+           std::to_string(event.to) +
+           ", the lowest that this version supports. Compression stays off, so that no dictionary "
+           "is trained on secrets; exclude those with 'anchorctl compression --exclude', and then "
+           "run 'anchorctl settings compression=1'";
+  }
   std::string operator()(const HistoriesContradict& event) const {
     return "not serving: this server has committed entry " +
            std::to_string(event.own.index.value()) + " of term " +

@@ -186,6 +186,12 @@ struct StateTrusted {
   Term term;
   Index index;
 };
+// The leader has proposed to raise the feature level of old data.
+struct LevelRaised {
+  Term term;
+  std::uint64_t from = 0;
+  std::uint64_t to = 0;
+};
 // A leader's log differs from this server's at a committed entry, so acknowledged writes are
 // missing in one of the two histories. This server serves no clients and does not campaign.
 struct HistoriesContradict {
@@ -210,7 +216,7 @@ using Event =
                  ConfigurationAppended, TransferStarted, TransferFailed, Removed, SnapshotSent,
                  SnapshotDistrusted, SnapshotInstalled, SnapshotTaken, LogCompacted, LogRoomChanged,
                  LogDamaged, DiskRoomChanged, MemoryRoomChanged, StateDropped, StateDistrusted,
-                 StateTrusted, HistoriesContradict, LogEndKnown>;
+                 StateTrusted, LevelRaised, HistoriesContradict, LogEndKnown>;
 
 // Returns a description in one line, without the term.
 std::string describe(const Event& event);

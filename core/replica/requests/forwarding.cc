@@ -151,6 +151,16 @@ void LeaderContact::forward(ReplicaState& replica, ClientRequests& requests,
                                                           request.caller.sender, request.lane)});
 }
 
+void LeaderContact::ask_for_leadership(ReplicaState& replica) {
+  const raft::TransferLeadership transfer{replica.raft.state().self.id};
+  replica.raft.send(replica.leader->peer,
+                    raft::ForwardRequest{.sequence = ++last_sequence_,
+                                         .leader_boot = replica.leader->boot,
+                                         .leader_term = replica.raft.term(),
+                                         .proposal = raft::AdminRequest(transfer),
+                                         .caller = Caller::server()});
+}
+
 void LeaderContact::withdraw_unwanted(ReplicaState& replica, ClientRequests& requests) const {
   while (const auto sequence = requests.take_unwanted(replica.now)) {
     const Forwarded& sent = forwarded_.at(*sequence);

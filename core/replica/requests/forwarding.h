@@ -35,6 +35,9 @@ class LeaderContact {
 
   // Sends the request to the leader. Requires: takes_requests().
   void forward(ReplicaState& replica, ClientRequests& requests, ClientRequests::Unsent request);
+  // Asks the leader to hand over to this server, and ignores its answer. Requires:
+  // takes_requests().
+  void ask_for_leadership(ReplicaState& replica);
   // Asks the leader to drop the requests whose clients have left. It still answers them.
   void withdraw_unwanted(ReplicaState& replica, ClientRequests& requests) const;
   // Processes the leader's reply.

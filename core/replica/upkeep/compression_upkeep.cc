@@ -99,7 +99,7 @@ bool CompressionUpkeep::repeats_pass(const ReplicaState& replica) const {
 std::optional<CompressionUpkeep::Due> CompressionUpkeep::due(const ReplicaState& replica) const {
   const kv::Store& store = replica.store;
   if (!leading_ || running_ || replica.applied_index < leading_->awaited ||
-      !store.settings().has(kv::Capability::kCompression) || !replica.accepts_writes()) {
+      !replica.accepts_writes()) {
     return std::nullopt;
   }
   const kv::Compression& compression = store.compression();

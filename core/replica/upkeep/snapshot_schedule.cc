@@ -38,8 +38,7 @@ void drop_history(ReplicaState& replica, kv::Revision through, const kv::Setting
 }
 
 bool has_long_log(const ReplicaState& replica) {
-  return replica.options.long_log_bytes > replica.options.snapshot_bytes &&
-         replica.store.settings().has(kv::Capability::kLongLog);
+  return replica.options.long_log_bytes > replica.options.snapshot_bytes;
 }
 
 // Returns the space that entries take on the disk, where each large one gets whole pages.
@@ -88,7 +87,9 @@ void SnapshotSchedule::installed(const kv::Store& store) {
 // A leader delays writes at half of the limit. That leaves room for the entries that arrive while
 // the snapshot is saved. The older snapshot goes first, so that the disk never holds three.
 void SnapshotSchedule::set_limits(ReplicaState& replica) {
-  if (!has_long_log(replica)) return;
+  // Without snapshots the log cannot be cut, and the raise must find room in it.
+  if (replica.awaits_raise()) return replica.raft.set_extra_log_bytes(UINT64_MAX / 4);
+  if (!has_long_log(replica)) return replica.raft.set_extra_log_bytes(0);
   largest_bytes_ = std::max(largest_bytes_, replica.store.snapshot_bytes());
   replica.raft.set_extra_log_bytes(std::min(largest_bytes_, replica.options.long_log_bytes) / 2 *
                                    7);
@@ -97,11 +98,8 @@ void SnapshotSchedule::set_limits(ReplicaState& replica) {
 
 bool SnapshotSchedule::log_is_long_enough(const ReplicaState& replica) const {
   const ReplicaOptions& options = replica.options;
-  if (!has_long_log(replica)) {
-    return bytes_since_snapshot_ >= options.snapshot_bytes + deferred_bytes(replica);
-  }
   if (bytes_since_snapshot_ < options.snapshot_bytes) return false;
-  if (is_cheap(replica)) return true;
+  if (!has_long_log(replica) || is_cheap(replica)) return true;
   // The time that a start needs for each of these, beside their bytes, as a number of bytes.
   constexpr std::uint64_t kEntryCost = 1024;
   constexpr std::uint64_t kChangeCost = 1024;
@@ -141,18 +139,16 @@ bool SnapshotSchedule::is_cheap(const ReplicaState& replica) const {
          rested >= std::max(kLeastRest, 10 * quarters * save_time);
 }
 
-// Before the first entry is applied there is no state to save, and no configuration to save with
-// it.
+// No format that this version writes holds a state below kv::kLowestLevel.
 std::optional<SnapshotSave> SnapshotSchedule::take_due(ReplicaState& replica) {
   if (!resting_since_) resting_since_ = replica.now;
-  if (replica.serves() && std::exchange(retries_, false)) return state_to_save(replica);
-  if (saving_ || !replica.serves() || replica.applied_index == raft::Index()) return std::nullopt;
+  if (!replica.serves() || replica.awaits_raise()) return std::nullopt;
+  if (std::exchange(retries_, false)) return state_to_save(replica);
+  // Before the first entry is applied, there is no configuration to save.
+  if (saving_ || replica.applied_index == raft::Index()) return std::nullopt;
   const bool requested = std::exchange(requested_, false);
   const bool wanted = replica.raft.take_snapshot_wanted() || requested || frees_space(replica) ||
                       has_shrunk(replica);
-  if (save_time_ && replica.now - period_.begun > *save_time_) {
-    period_ = {.begun = replica.now, .previous_bytes = period_.bytes};
-  }
   const bool is_due = wanted || log_is_long_enough(replica);
   compaction_ = replica.store.compaction();
   if (!is_due) return std::nullopt;
@@ -164,20 +160,10 @@ SnapshotSave SnapshotSchedule::state_to_save(const ReplicaState& replica) {
   bytes_since_snapshot_ = entries_since_snapshot_ = 0;
   newest_bytes_ = replica.store.snapshot_bytes();
   save_begun_ = replica.now;
-  period_ = {.begun = replica.now};
   const raft::Log& log = replica.raft.log();
   return {.position = {replica.applied_index, *log.term_at(replica.applied_index)},
           .configuration = log.configuration_at(replica.applied_index),
           .store = replica.store};
-}
-
-std::uint64_t SnapshotSchedule::deferred_bytes(const ReplicaState& replica) const {
-  if (!save_time_) return 0;
-  const auto excess = [](std::uint64_t a, std::uint64_t b) { return a - std::min(a, b); };
-  // Leaves room for a save that takes three times as long as the last.
-  const std::uint64_t growth = 3 * std::max(period_.bytes, period_.previous_bytes);
-  return std::min(excess(newest_bytes_, replica.options.snapshot_bytes),
-                  excess(replica.options.raft.deferred_bytes, growth));
 }
 
 // Returns whether a new snapshot would free space on a disk that is nearly full: the log could be

@@ -13,14 +13,10 @@ namespace anchor {
 // entries, on request, after compression has shrunk the state, and when a new snapshot would free
 // space on a disk that is nearly full. One snapshot is saved at a time.
 //
-// The snapshot of a state that is larger than those entries comes later:
-//  - With a long log, it is due when replaying the entries would take a little longer than loading
-//    the snapshot (dissertation 5.1.3). So the cost of snapshots for each write does not depend on
-//    the size of the state. If writes are slow enough that saving takes little of the time, it is
-//    due at a quarter of that, which shortens starts and the log's file.
-//  - Otherwise it is deferred until the entries are as large, by at most
-//    raft::Options::deferred_bytes. The faster the log grows, the less it is deferred: it must be
-//    durable before the leader would delay writes.
+// With a long log, the snapshot of a larger state is due when replaying the entries would take a
+// little longer than loading the snapshot (dissertation 5.1.3). So the cost of snapshots for each
+// write does not depend on the size of the state. If writes are slow enough that saving takes
+// little of the time, it is due at a quarter of that, which shortens starts and the log's file.
 class SnapshotSchedule {
  public:
   explicit SnapshotSchedule(const ReplicaState& replica);
@@ -29,7 +25,6 @@ class SnapshotSchedule {
   void applied(std::uint64_t entry_bytes) {
     bytes_since_snapshot_ += entry_bytes;
     ++entries_since_snapshot_;
-    period_.bytes += entry_bytes;
   }
   // Call when an operator requests a snapshot.
   void request() { requested_ = true; }
@@ -48,19 +43,11 @@ class SnapshotSchedule {
   std::optional<SnapshotSave> take_due(ReplicaState& replica);
 
  private:
-  // The log's growth is measured in periods that are as long as the last save took.
-  struct Period {
-    Instant begun{};
-    std::uint64_t bytes = 0;
-    std::uint64_t previous_bytes = 0;
-  };
-
   SnapshotSave state_to_save(const ReplicaState& replica);
   bool log_is_long_enough(const ReplicaState& replica) const;
   bool is_cheap(const ReplicaState& replica) const;
   bool frees_space(const ReplicaState& replica) const;
   bool has_shrunk(const ReplicaState& replica) const;
-  std::uint64_t deferred_bytes(const ReplicaState& replica) const;
 
   // The entries that were applied after the newest snapshot, which may be unfinished.
   std::uint64_t bytes_since_snapshot_;
@@ -75,8 +62,7 @@ class SnapshotSchedule {
   Instant save_begun_{};
   std::optional<Instant> resting_since_;  // the last save's end, or the first step
   std::optional<Duration> save_time_;     // nullopt before this process has saved a snapshot
-  Period period_;
-  kv::Revision compaction_;  // the store's, when take_due() last looked
+  kv::Revision compaction_;               // the store's, when take_due() last looked
   // Whether an operator has requested a snapshot that is not started yet.
   bool requested_ = false;
 };

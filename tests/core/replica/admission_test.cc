@@ -227,8 +227,6 @@ TEST(KeptValues, AreRefusedUnlessTheyFitBesideUnappliedWrites) {
     for (int i = 0; i < 10; ++i) servers.heartbeat(1);
     return leader.outcome(id);
   };
-  leader.ask(kv::ChangeSettings{{{"feature_level", 5}}}, 10s);
-  servers.settle();
   for (int i = 0; i < 5; ++i) leader.ask(put(std::to_string(i), 1 << 20), 10s);
   EXPECT_TRUE(std::holds_alternative<NotApplied>(keep(5)));
   EXPECT_TRUE(std::holds_alternative<kv::ChangeRefused>(std::get<WriteApplied>(keep(5)).result));

@@ -16,7 +16,6 @@ void set_clock(Server& server, Duration offset) {
 // n1 leads.
 Servers with_clocks(const std::vector<Duration>& offsets) {
   Replica::Options options;
-  options.first_settings = {{"feature_level", 5}};
   options.raft.ping_interval = 1s;
   Servers servers(static_cast<int>(offsets.size()), options);
   servers.elect(1);

@@ -15,7 +15,6 @@ class CompressingReplicas : public testing::Test {
  protected:
   static Replica::Options options() {
     Replica::Options options;
-    options.first_settings = {{"feature_level", kv::level_of(kv::Capability::kCompression)}};
     options.training_bytes = 10'000;
     options.dictionary_grace = 5s;
     return options;

@@ -15,17 +15,15 @@ std::uint32_t time_of_next_write(Servers& servers, int number) {
   return kv::time_s_of(std::get<raft::Command>(log.at(log.last().index).payload).payload);
 }
 
-Servers at_level(std::uint64_t level) {
-  Replica::Options options;
-  options.first_settings = {{"feature_level", level}};
-  Servers servers = with_leader(options);
+Servers with_clocks() {
+  Servers servers = with_leader();
   servers.heartbeat(1);
   for (int number = 1; number <= 3; ++number) servers[number].step({WallClock{1000s}});
   return servers;
 }
 
 TEST(LogDates, FirstCommandOfEachSecondHasTheTime) {
-  Servers servers = at_level(5);
+  Servers servers = with_clocks();
   EXPECT_EQ(time_of_next_write(servers, 1), 1000U);
   EXPECT_EQ(time_of_next_write(servers, 1), 0U);
   servers[1].step({WallClock{1000s + 999ms}});
@@ -38,17 +36,12 @@ TEST(LogDates, FirstCommandOfEachSecondHasTheTime) {
 }
 
 TEST(LogDates, NewTermRepeatsTheTime) {
-  Servers servers = at_level(5);
+  Servers servers = with_clocks();
   EXPECT_EQ(time_of_next_write(servers, 1), 1000U);
   servers.elect(2);
   servers.elect(1);
   servers[1].step({WallClock{1000s}});
   EXPECT_EQ(time_of_next_write(servers, 1), 1000U);
-}
-
-TEST(LogDates, NeedLevel5) {
-  Servers servers = at_level(4);
-  EXPECT_EQ(time_of_next_write(servers, 1), 0U);
 }
 
 TEST(LogDates, ChangeNeitherCommandNorSize) {

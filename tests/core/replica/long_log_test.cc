@@ -139,7 +139,7 @@ TEST_F(LearnerBehindLongLog, GetsMoreThanClientsWrite) {
 }
 
 // One server with 100 keys and without a history.
-Servers filled(std::uint64_t level, std::uint64_t long_log_bytes) {
+Servers filled(std::uint64_t long_log_bytes) {
   Replica::Options options;
   options.raft.trailing_bytes = 0;
   options.raft.log_bytes = 40 * kValue.size();
@@ -147,7 +147,7 @@ Servers filled(std::uint64_t level, std::uint64_t long_log_bytes) {
   options.long_log_bytes = long_log_bytes;
   Servers servers(1, options);
   servers.elect(1);
-  servers[1].ask(kv::ChangeSettings{{{"feature_level", level}, {"history_bytes", 0}}}, 10s);
+  servers[1].ask(kv::ChangeSettings{{{"history_bytes", 0}}}, 10s);
   for (int i = 0; i < 100; ++i) {
     write(servers, std::to_string(i));
     if (const auto save = servers[1].take_snapshot_save()) servers[1].step({saved(*save)});
@@ -169,8 +169,7 @@ int writes_between_snapshots(Servers servers, const std::string& value = kValue)
 }
 
 TEST(LongLog, IsCutWhenItIsAboutAsLargeAsState) {
-  const int writes =
-      writes_between_snapshots(filled(kv::level_of(kv::Capability::kLongLog), 1 << 30));
+  const int writes = writes_between_snapshots(filled(1 << 30));
   EXPECT_GE(writes, 100);
   EXPECT_LE(writes, 130);
 }
@@ -178,24 +177,15 @@ TEST(LongLog, IsCutWhenItIsAboutAsLargeAsState) {
 // Each of these entries takes two pages, and the state has about a million bytes.
 TEST(LongLog, IsCutEarlierIfEntriesWasteSpace) {
   const std::string value(4100, 'v');
-  EXPECT_NEAR(
-      writes_between_snapshots(filled(kv::level_of(kv::Capability::kLongLog), 1 << 30), value),
-      1'500'000 / 8192.0, 3);
+  EXPECT_NEAR(writes_between_snapshots(filled(1 << 30), value), 1'500'000 / 8192.0, 3);
 }
 
 TEST(LongLog, IsCutEarlierOnSmallVolume) {
-  EXPECT_EQ(
-      writes_between_snapshots(filled(kv::level_of(kv::Capability::kLongLog), 20 * kValue.size())),
-      20);
-}
-
-TEST(LongLog, NeedsItsFeatureLevel) {
-  EXPECT_EQ(writes_between_snapshots(filled(kv::level_of(kv::Capability::kLongLog) - 1, 1 << 30)),
-            5);
+  EXPECT_EQ(writes_between_snapshots(filled(20 * kValue.size())), 20);
 }
 
 TEST(LongLog, DeletingAllKeysDoesNotStopWrites) {
-  Servers servers = filled(kv::level_of(kv::Capability::kLongLog), 1 << 30);
+  Servers servers = filled(1 << 30);
   ASSERT_GT(servers[1].replica().raft().log().bytes(), 40 * kValue.size());
   servers[1].ask(kv::DeleteRange{{.start = "", .end = {}}}, 10s);
   servers.settle();
@@ -205,7 +195,7 @@ TEST(LongLog, DeletingAllKeysDoesNotStopWrites) {
 
 TEST(LongLog, IsCutAtQuarterOfStateIfSavesTakeLittleOfTheTime) {
   for (const Duration save_time : {1s, 10s}) {
-    Servers servers = filled(kv::level_of(kv::Capability::kLongLog), 1 << 30);
+    Servers servers = filled(1 << 30);
     servers[1].step({SnapshotAsked{}});
     const SnapshotSave first = servers[1].take_snapshot_save().value();
     servers[1].wait(save_time);
@@ -223,7 +213,6 @@ TEST(LongLog, IsCutAtQuarterOfStateIfSavesTakeLittleOfTheTime) {
 TEST(LongLog, FirstSaveOfGrowingStateDoesNotWaitForItsSize) {
   Replica::Options options;
   options.long_log_bytes = 1 << 30;
-  options.first_settings = {{"feature_level", kv::level_of(kv::Capability::kLongLog)}};
   Servers servers(1, options);
   servers.elect(1);
   for (int i = 0; i < 80; ++i) write(servers, std::to_string(i), std::string(1 << 20, 'v'));
@@ -236,7 +225,6 @@ TEST(LongLog, EarlySaveWaitsForNextCompaction) {
   Replica::Options options;
   options.snapshot_bytes = 100'000;
   options.long_log_bytes = 1 << 30;
-  options.first_settings = {{"feature_level", kv::level_of(kv::Capability::kLongLog)}};
   for (const bool compacts_again : {true, false}) {
     Servers servers(1, options);
     servers.elect(1);

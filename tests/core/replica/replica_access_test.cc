@@ -23,6 +23,10 @@ kv::Command remove_anna() {
   return kv::ChangeAccess{kv::RemoveUser{"anna"}};
 }
 
+kv::Command raise_to_8() {
+  return kv::ChangeSettings{{{"feature_level", 8}}};
+}
+
 // Three servers, of which n1 leads.
 class FeatureLevel : public testing::Test {
  protected:
@@ -31,7 +35,7 @@ class FeatureLevel : public testing::Test {
     start.feature_level = level;
     return start;
   }
-  void report(int to, const std::vector<int>& from, std::uint64_t level = 2) {
+  void report(int to, const std::vector<int>& from, std::uint64_t level = 8) {
     for (const int number : from) servers_[to].step({PeerConnected{start_of(number, level)}});
   }
   // Sends a request, and lets all servers apply it.
@@ -43,9 +47,9 @@ class FeatureLevel : public testing::Test {
   }
   // Returns why the level was not raised; an empty string if it was.
   std::string raise(int number) {
-    const Outcome& outcome = servers_[number].outcome(ask(number, {}, kv::raise_level()));
+    const Outcome& outcome = servers_[number].outcome(ask(number, {}, raise_to_8()));
     const auto* refused = std::get_if<kv::ChangeRefused>(&std::get<WriteApplied>(outcome).result);
-    EXPECT_EQ(servers_[1].store().settings().feature_level, refused != nullptr ? 1U : 2U);
+    EXPECT_EQ(servers_[1].store().settings().feature_level, refused != nullptr ? 6U : 8U);
     return refused != nullptr ? refused->message : "";
   }
 
@@ -54,7 +58,7 @@ class FeatureLevel : public testing::Test {
 
 TEST_F(FeatureLevel, LeaderNamesMembersThatHaveNotReportedLevel) {
   report(2, {1, 3});
-  report(1, {2}, 1);
+  report(1, {2}, 7);
   EXPECT_TRUE(raise(2).contains("n2 (older version), n3 (not connected)"));
   report(1, {2, 3});
   EXPECT_EQ(raise(2), "");
@@ -63,7 +67,7 @@ TEST_F(FeatureLevel, LeaderNamesMembersThatHaveNotReportedLevel) {
 TEST_F(FeatureLevel, ReceivingServerAlsoChecksMembers) {
   report(1, {2, 3});
   report(2, {3});
-  report(2, {1}, 1);
+  report(2, {1}, 7);
   EXPECT_TRUE(raise(2).contains("n1 (older version)"));
 }
 
@@ -78,18 +82,18 @@ TEST_F(FeatureLevel, LearnerMustReportLevel) {
 
 TEST_F(FeatureLevel, ReportEndsWithItsConnection) {
   report(1, {2, 3});
-  servers_[1].step({PeerDisconnected{start_of(3, 2)}});
+  servers_[1].step({PeerDisconnected{start_of(3, 8)}});
   EXPECT_TRUE(raise(1).contains("n3 (not connected)"));
 }
 
 TEST_F(FeatureLevel, LevelIsStoredWithUncommittedEntry) {
   report(1, {2, 3});
-  EXPECT_EQ(servers_[1].stored_features(), raft::FeatureNote());
-  servers_[1].ask(kv::raise_level(), 10s);
-  EXPECT_EQ(servers_[1].stored_features().level, 2U);
+  EXPECT_EQ(servers_[1].stored_features().level, 6U);
+  servers_[1].ask(raise_to_8(), 10s);
+  EXPECT_EQ(servers_[1].stored_features().level, 8U);
   servers_[1].restart();
-  EXPECT_EQ(servers_[1].store().settings().feature_level, 1U);
-  EXPECT_EQ(servers_[1].replica().feature_level(), 2U);
+  EXPECT_EQ(servers_[1].store().settings().feature_level, 6U);
+  EXPECT_EQ(servers_[1].replica().feature_level(), 8U);
 }
 
 class ReplicaAccess : public FeatureLevel {

@@ -19,15 +19,6 @@ const kv::Transaction kPutAndView{{}, {kv::PutOperation{"b", {}}, kv::ViewOperat
 // Three servers at Capability::kExtendedCommands, of which n1 leads.
 class EtcdRequests : public testing::Test {
  protected:
-  EtcdRequests() {
-    for (const int number : {2, 3}) {
-      raft::ServerStart start = servers_[number].replica().raft().state().start;
-      start.feature_level = kv::level_of(kv::Capability::kExtendedCommands);
-      servers_[1].step({PeerConnected{start}});
-    }
-    commit(
-        kv::ChangeSettings{{{"feature_level", kv::level_of(kv::Capability::kExtendedCommands)}}});
-  }
   RequestId send(int number, kv::Command command) {
     return servers_[number].ask(std::move(command), 10s);
   }

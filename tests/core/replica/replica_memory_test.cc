@@ -68,9 +68,7 @@ TEST_F(ReplicaMemory, HistoryGoesBeforeWritesAreRefused) {
 }
 
 TEST_F(ReplicaMemory, SmallFileOfRecordsMayStandForLargeState) {
-  Replica::Options at_level = options();
-  at_level.first_settings = {{"feature_level", kv::level_of(kv::Capability::kCompression)}};
-  Servers servers = with_leader(at_level);
+  Servers servers = with_leader(options());
   servers[1].write("large", std::string(60'000, 'v'));
   servers.heartbeat(1);
   servers.heartbeat(1);

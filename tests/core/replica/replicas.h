@@ -26,11 +26,18 @@ inline raft::ServerId id_of(int number) {
   return raft::ServerId("n" + std::to_string(number));
 }
 
+inline kv::Store empty_store() {
+  kv::Store store;
+  store.apply(kv::Command(kv::ChangeSettings{{{"feature_level", kv::kLowestLevel}}}));
+  return store;
+}
+
 // One replica with its disk, its clients and its clock.
 class Server {
  public:
   // Creates an initial member.
-  Server(int number, int servers, const Replica::Options& options) : self_{id_of(number), {}} {
+  Server(int number, int servers, const Replica::Options& options, kv::Store first = empty_store())
+      : self_{id_of(number), {}}, first_(std::move(first)) {
     std::vector<raft::Member> members;
     for (int other = 1; other <= servers; ++other) {
       members.push_back({id_of(other), raft::Incarnation(0), "", ""});
@@ -93,7 +100,7 @@ class Server {
                               .features = features_};
     ANCHOR_ASSERT(log.base().index == raft::Index());
     const Replica::Options options = options_;
-    replica_.emplace(options, std::move(recovered));
+    replica_.emplace(options, std::move(recovered), first_);
     write_.reset();
     held_ = {};
     step();
@@ -194,17 +201,20 @@ class Server {
     options.check_invariants = true;
     options_ = options;
     for (const raft::Entry& entry : entries) written_[entry.index] = entry;
-    replica_.emplace(options, raft::Recovered{.cluster_id = raft::ClusterId(1),
-                                              .self = self_,
-                                              .boot = raft::Boot(1),
-                                              .hard_state = {.term = term, .vote = {}},
-                                              .base = {},
-                                              .base_configuration = std::move(told),
-                                              .entries = std::move(entries)});
+    replica_.emplace(options,
+                     raft::Recovered{.cluster_id = raft::ClusterId(1),
+                                     .self = self_,
+                                     .boot = raft::Boot(1),
+                                     .hard_state = {.term = term, .vote = {}},
+                                     .base = {},
+                                     .base_configuration = std::move(told),
+                                     .entries = std::move(entries)},
+                     first_);
     step();
   }
 
   raft::Peer self_;
+  kv::Store first_ = empty_store();  // the state before the first entry
   Replica::Options options_;
   std::optional<Replica> replica_;
   Instant now_{};
@@ -224,9 +234,11 @@ class Server {
 // A few servers and the network between them.
 class Servers {
  public:
-  explicit Servers(int count, const Replica::Options& options = {}) : options_(options) {
+  explicit Servers(int count, const Replica::Options& options = {},
+                   const kv::Store& first = empty_store())
+      : options_(options) {
     for (int number = 1; number <= count; ++number) {
-      servers_.push_back(std::make_unique<Server>(number, count, options));
+      servers_.push_back(std::make_unique<Server>(number, count, options, first));
     }
   }
 

@@ -55,35 +55,6 @@ TEST(ReplicaSnapshots, AreTakenOneAtATime) {
   EXPECT_TRUE(servers[1].take_snapshot_save());
 }
 
-// Returns after how many writes the fifth snapshot follows the fourth. Writes are 10 ms apart.
-int writes_between_large_snapshots(std::uint64_t deferred_bytes, int writes_during_save) {
-  Replica::Options options;
-  options.snapshot_bytes = 10 * kValue.size();
-  options.raft.deferred_bytes = deferred_bytes;
-  Servers servers = with_leader(options);
-  int writes = 0;
-  const auto write_next = [&] {
-    servers[1].wait(10ms);
-    write(servers, std::to_string(writes++));
-  };
-  std::vector<int> begun;
-  while (begun.size() < 5) {
-    write_next();
-    const auto save = servers[1].take_snapshot_save();
-    if (!save) continue;
-    begun.push_back(writes);
-    for (int i = 0; i < writes_during_save; ++i) write_next();
-    servers[1].step({SnapshotSaved{file_of(*save)}});
-  }
-  return begun[4] - begun[3];
-}
-
-TEST(ReplicaSnapshots, AreDeferredIfLargeUnlessLogGrowsFast) {
-  const int usual = writes_between_large_snapshots(0, 0);
-  EXPECT_NEAR(writes_between_large_snapshots(20 * kValue.size(), 0), 3 * usual, 5);
-  EXPECT_EQ(writes_between_large_snapshots(20 * kValue.size(), 8), usual);
-}
-
 TEST(ReplicaSnapshots, AreTakenOnRequest) {
   Servers servers = with_leader();
   write(servers, "a");
