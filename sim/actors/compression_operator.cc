@@ -10,13 +10,9 @@ void CompressionOperator::start() {
   if (every_ == Duration()) return;
   driver_.after(choices_.between(0us, 2 * every_, Stream::kCompression, 1), [this] {
     if (draw(8) == 0) driver_.perform(Purge{{draw(driver_.size())}});
-    // Below the feature level most changes are invalid, so they are sent less often.
-    if (driver_.model().settings().has(kv::Capability::kCompression) || draw(4) == 0) {
-      const Server server{draw(2) == 0 ? Server::kLeader : draw(driver_.size())};
-      const kv::Command change(choose_change());
-      driver_.perform(
-          Request{server, change, draw(16) == 0 ? users_.caller_for(0) : users_.root()});
-    }
+    const Server server{draw(2) == 0 ? Server::kLeader : draw(driver_.size())};
+    const kv::Command change(choose_change());
+    driver_.perform(Request{server, change, draw(16) == 0 ? users_.caller_for(0) : users_.root()});
     start();
   });
 }

@@ -72,9 +72,7 @@ kv::LeaseId EtcdClients::any_lease() {
 // Also grants the lease for the next time. An id that the client chooses survives shrinking.
 kv::LeaseId EtcdClients::unused_lease() {
   const Model& model = driver_.model();
-  const bool chooses = model.settings().has(kv::Capability::kExtendedCommands);
-  request(kv::Command(
-      kv::GrantLease{one_in(3) ? 2s : 30s, kv::LeaseId(chooses ? 1000 + last_number_ : 0)}));
+  request(kv::Command(kv::GrantLease{one_in(3) ? 2s : 30s, kv::LeaseId(1000 + last_number_)}));
   for (const auto& [id, lease] : model.leases()) {
     if (lease.of_key || lease.serial <= used_serial_) continue;
     used_serial_ = lease.serial;
@@ -189,7 +187,7 @@ void EtcdClients::use_store() {
 
 // The operator later starts the server at that address, or removes the member.
 void EtcdClients::add_unnamed_member() {
-  if (mix_.spares == 0 || !driver_.model().settings().has(kv::Capability::kEtcdMembers)) return;
+  if (mix_.spares == 0) return;
   const raft::ServerId id = unnamed_id_of(draw(driver_.size()));
   driver_.perform(Request{.server = {last_node_},
                           .body = raft::AdminRequest(addition_of_unnamed(id, one_in(3))),

@@ -206,15 +206,9 @@ void FaultInjector::shortage() {
   for (std::size_t node = 0; node < driver_.size(); ++node) begin({node});
 }
 
-// Mostly waits for the last repair, and for the feature level: a cluster with too much damage
-// stops.
+// Mostly waits for the last repair: a cluster with too much damage stops.
 void FaultInjector::rot() {
-  const std::vector<Node>& nodes = driver_.world().nodes();
-  const auto is_early = [&](const Node& node) {
-    return mix_.etcd_level_from && node.disk && !node.disk->image().stable.notes.kept();
-  };
-  const bool waits = std::ranges::any_of(nodes, &Node::needs_repair) ||
-                     (driver_.now() < Instant(5s) && std::ranges::any_of(nodes, is_early));
+  const bool waits = std::ranges::any_of(driver_.world().nodes(), &Node::needs_repair);
   if (waits && draw(16) != 0) return;
   if (draw(8) == 0) {
     for (std::size_t node = 0; node < driver_.size(); ++node) {
@@ -345,7 +339,7 @@ void FaultInjector::configure(std::size_t node) {
   if (kind == 2 && 3 * mix_.raft.heartbeat_interval < usual / 2)
     options.election_timeout = usual / 2;
   if (driver_.now() < Instant(mix_.old_versions_until) && draw(3) == 0)
-    options.feature_level = 1 + draw(kv::kFeatureLevel - 1);
+    options.feature_level = kv::kOldestPeerLevel;
   const Configure& before = driver_.node(node).options;
   if (options.election_timeout == before.election_timeout &&
       options.feature_level == before.feature_level)

@@ -16,13 +16,11 @@ class MemoryRun {
   void run() {
     driver_.run_until(Instant(3s));
     const std::uint64_t revisions = draw(2) == 0 ? 8 : 1000;
-    send(kv::ChangeSettings{
-        {{"history_bytes", memory_bytes_ / 4}, {"history_revisions", revisions}}});
+    send(kv::ChangeSettings{{{"history_bytes", memory_bytes_ / 4},
+                             {"history_revisions", revisions},
+                             {"compression", 0}}});
     put_values("a/", 48);
-    for (std::size_t server = 0; server < driver_.size(); ++server)
-      driver_.perform(Connect{{server}});
-    wait(10ms);
-    send(kv::ChangeSettings{{{"feature_level", kv::kFeatureLevel}}});
+    send(kv::ChangeSettings{{{"compression", 1}}});
     for (std::uint64_t changes = draw(6); changes > 0; --changes) {
       wait(draw(2) == 0 ? 20ms : 2000ms);
       change();

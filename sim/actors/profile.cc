@@ -17,7 +17,14 @@ T one_of(const T (&values)[N], Choices& choices) {
 
 void add_access_control(Mix& mix, Choices& choices) {
   mix.access_changes_every = choices.between(100ms, 1s, Stream::kAccess);
-  if (choices.below(3, Stream::kAccess) == 0) mix.old_versions_until = 2s;
+}
+
+// The cluster begins with the data of an earlier release.
+void add_upgrade(Mix& mix, Choices& choices) {
+  mix.first_level = one_of({1, 4, 5, 6, 7, 7}, choices);
+  if (choices.below(4, Stream::kEtcd) != 0)
+    mix.upgrade_from = choices.between(0s, 2s, Stream::kEtcd);
+  if (coin(choices)) mix.old_versions_until = 2s;
 }
 
 Mix draw_cluster(Choices& choices) {
@@ -47,10 +54,7 @@ Mix draw_cluster(Choices& choices) {
   mix.digest_interval = one_of({500ms, 2000ms, 10'000ms}, choices);
   if (choices.below(4, Stream::kConditions) != 0) mix.raft.ping_interval = 1s;
   if (choices.below(5, Stream::kAccess) < 2) add_access_control(mix, choices);
-  if (choices.below(5, Stream::kEtcd) < 3) {
-    mix.etcd_level_from = choices.between(0s, 2s, Stream::kEtcd);
-    if (choices.below(4, Stream::kEtcd) == 0) mix.old_versions_until = 2s;
-  }
+  if (choices.below(6, Stream::kEtcd) == 0) add_upgrade(mix, choices);
   return mix;
 }
 
@@ -63,7 +67,6 @@ void add_snapshots(Mix& mix, Choices& choices) {
   const std::uint64_t wide = 200 * mix.raft.snapshot_chunk_bytes;
   mix.raft.snapshot_window_bytes = one_of<std::uint64_t>({1, 2000, wide}, choices);
   mix.raft.snapshot_bytes_per_second = one_of({20 << 10, 1 << 20, 128 << 20}, choices);
-  mix.defers_snapshots = choices.below(3, Stream::kMix) == 0;
   mix.long_log_bytes = one_of({0, 4, 1000}, choices) * mix.snapshot_bytes;
   mix.two_states_bytes = one_of<std::uint64_t>({UINT64_MAX, UINT64_MAX, 0, 20'000}, choices);
   mix.background.damaged_record_ppm = one_of({0, 0, 10'000, 200'000}, choices);
@@ -182,10 +185,6 @@ void add_rot(Mix& mix, Choices& choices) {
                                .longest = choices.below(2, Stream::kRepair) == 0 ? 100ms : 2500ms};
     mix.torn_commit_grace = choices.below(2, Stream::kRepair) == 0 ? 2s : 10s;
   }
-  // Most repairs need the newest feature level.
-  if (choices.below(8, Stream::kRepair) == 0) return;
-  mix.etcd_level_from = 0s;
-  mix.old_versions_until = {};
 }
 
 void add_changes(Mix& mix, Choices& choices) {
@@ -196,8 +195,6 @@ void add_changes(Mix& mix, Choices& choices) {
 
 // Dictionaries are trained, retired and dropped so quickly that writes in flight meet each change.
 void add_compression(Mix& mix, Choices& choices) {
-  mix.etcd_level_from = mix.etcd_level_from.value_or(0s) / 4;
-  mix.compression_from = one_of({0ms, 0ms, 500ms, 1500ms}, choices);
   mix.compression_changes_every = one_of({30ms, 150ms, 600ms}, choices);
   mix.value_bytes_most = std::max(mix.value_bytes_most, one_of<std::size_t>({150, 400}, choices));
   mix.training_bytes = one_of({1, 100, 500}, choices);
@@ -295,8 +292,7 @@ Mix draw_brief(Choices& choices) {
   mix.brief = true;
   mix.nodes = one_of({2, 3, 3, 3, 3, 4, 5}, choices);
   mix.spares = one_of({1, 2}, choices);
-  mix.first_level = one_of<std::uint64_t>({4, 5, 6, kv::kFeatureLevel}, choices);
-  mix.etcd_level_from.reset();
+  mix.upgrade_from.reset();
   mix.old_versions_until = mix.access_changes_every = {};
   mix.clients = 2;
   mix.watchers = 0;
@@ -354,7 +350,6 @@ Mix draw_etcd(Choices& choices) {
   mix.keys = one_of({2, 8, 32}, choices);
   mix.think_most = 200ms;
   mix.etcd_calls_every = one_of({3ms, 10ms, 20ms}, choices);
-  if (choices.below(8, Stream::kMix) != 0) mix.etcd_level_from = 0s;
   if (coin(choices) && coin(choices)) add_changes(mix, choices);
   if (coin(choices)) add_snapshots(mix, choices);
   if (coin(choices) || coin(choices)) add_network_faults(mix, choices);
@@ -371,7 +366,6 @@ Mix draw_greedy(Choices& choices) {
   mix.work_per_step = one_of({8, 40, 200}, choices);
   mix.unapplied_work = one_of({64, 200, 1000}, choices);
   mix.background.slice_most = 1ms;
-  mix.etcd_level_from = 0s;
   if (coin(choices) && coin(choices)) add_changes(mix, choices);
   if (coin(choices)) add_network_faults(mix, choices);
   if (coin(choices)) add_node_faults(mix, choices);
@@ -386,7 +380,7 @@ Mix draw_steady(Choices& choices) {
   mix.steady = true;
   mix.raft.ping_interval = 1s;
   mix.nodes = one_of({3, 3, 3, 5}, choices);
-  mix.first_level = 5;  // without compression
+  mix.training_bytes = kNoTraining;
   mix.snapshot_bytes = 2 << 20;
   mix.raft.trailing_bytes = 0;
   Background& background = mix.background;
@@ -404,7 +398,6 @@ Mix draw_steady(Choices& choices) {
 Mix draw_memory(Choices& choices) {
   Mix mix;
   mix.nodes = one_of({1, 1, 3}, choices);
-  mix.first_level = 5;
   mix.memory_bytes = one_of({100'000, 200'000}, choices);
   mix.snapshot_bytes = one_of({30'000, 1'000'000}, choices);
   mix.digest_interval = one_of({2s, 300s}, choices);
@@ -423,7 +416,6 @@ Mix draw_starts(Choices& choices) {
   mix.raft.heartbeat_interval = 35ms;
   mix.taken_over = coin(choices);
   if (mix.taken_over) mix.restored_keys = mix.keys;
-  if (!mix.taken_over) mix.first_level = 5;
   if (!mix.taken_over || coin(choices)) {
     mix.faults.forced_starts = {.every = one_of({3s, 8s}, choices), .longest = {}};
     add_changes(mix, choices);
@@ -468,7 +460,7 @@ Mix draw_everything(Choices& choices) {
 
 Mix draw_default(Choices& choices) {
   Mix mix = draw_everything(choices);
-  if (mix.etcd_level_from && !mix.damaged_states && choices.below(3, Stream::kCompression) == 0)
+  if (!mix.steady && !mix.damaged_states && choices.below(5, Stream::kCompression) == 0)
     add_compression(mix, choices);
   return mix;
 }
@@ -497,8 +489,7 @@ Mix draw_repair(Choices& choices) {
   if (coin(choices)) add_node_faults(mix, choices);
   if (coin(choices)) add_disk_faults(mix, choices);
   add_rot(mix, choices);
-  if (mix.etcd_level_from && choices.below(3, Stream::kCompression) == 0)
-    add_compression(mix, choices);
+  if (choices.below(3, Stream::kCompression) == 0) add_compression(mix, choices);
   return with_sound_clocks(mix);
 }
 

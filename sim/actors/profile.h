@@ -77,13 +77,10 @@ struct Mix : Setup, Load {
   bool election_timeouts_differ = false;
   // About how often users and roles change. If zero, the cluster has none.
   Duration access_changes_every{};
-  // Until this time, some processes report that they know only an older feature level.
+  // Until this time, some processes report the feature level of the last release.
   Duration old_versions_until{};
-  // From this time on, the feature level is raised to the newest. If nullopt, it stays at 1, or at
-  // 2 with access control.
-  std::optional<Duration> etcd_level_from{};
-  // Until this time, the feature level stays below that of compression.
-  Duration compression_from{};
+  // From this time on, an operator raises the feature level to the newest; never, if nullopt.
+  std::optional<Duration> upgrade_from{};
   // About how often an operator changes the rules of compression; never, if zero.
   Duration compression_changes_every{};
   // About how often a client calls etcd's API; never, if zero.

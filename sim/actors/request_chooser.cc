@@ -23,7 +23,6 @@ Read RequestChooser::choose_read() {
       read.max_staleness = Duration(times * draw(100'000));
     }
   }
-  // Transactions that only read work at every feature level.
   if (draw(12) == 0) {
     return {std::make_shared<const kv::Transaction>(choose_extended(false)), read.consistency};
   }
@@ -273,11 +272,10 @@ kv::CommandBody RequestChooser::choose_write() {
   return put;
 }
 
-// --- Feature level 4 -----------------------------------------------------------------------------
+// --- Commands for etcd's API ---------------------------------------------------------------------
 
-// Below the feature level these commands are invalid, so clients send them less often.
 std::optional<RequestBody> RequestChooser::use_etcd() {
-  if (draw(has_etcd_level(driver_) ? 5 : 60) != 0) return std::nullopt;
+  if (draw(5) != 0) return std::nullopt;
   const std::uint64_t kind = draw(40);
   if (kind == 0) return kv::Command(kv::Compact{choose_revision()});
   if (kind == 1) return kv::Command(choose_many_views());
@@ -302,10 +300,6 @@ std::optional<RequestBody> RequestChooser::use_etcd() {
     command.session = kv::SessionWrite{client_.session, client_.sequence + 1};
   }
   return command;
-}
-
-bool has_etcd_level(const Driver& driver) {
-  return driver.model().settings().has(kv::Capability::kExtendedCommands);
 }
 
 // Returns a recent revision, which may be compacted, or sometimes a future one.

@@ -13,7 +13,7 @@ namespace anchor::sim {
 // Draws one client's next request: puts, creations, compare-and-swaps, deletes, transactions, and
 // reads (linearizable, by lease, stale, of the past) of a few keys and ranges; leases that are
 // granted, attached to keys, kept alive or left to expire; locks; sessions; changes of settings;
-// and the commands of feature level 4.
+// and the commands for etcd's API.
 class RequestChooser {
  public:
   RequestChooser(const Load& load, const Driver& driver, Choices& choices, ClientMemory& client,
@@ -56,7 +56,5 @@ class RequestChooser {
   ClientMemory& client_;
   std::size_t number_;
 };
-
-bool has_etcd_level(const Driver& driver);
 
 }  // namespace anchor::sim

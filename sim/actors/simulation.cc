@@ -127,7 +127,7 @@ SimulationResult simulate(const SimulationOptions& options, const Observe& obser
     the_operator.start();
     users.start();
     workload.start();
-    if (mix.etcd_level_from) workload.reuse_lease_id();
+    if (!mix.brief) workload.reuse_lease_id();
     watchers.start();
     etcd_clients.start();
     greedy_clients.start();

@@ -1,5 +1,6 @@
 #include "sim/actors/users.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/kv/tables/numbered_table.h"
@@ -84,7 +85,7 @@ Caller Users::caller_for(std::size_t client) {
 
 void Users::start() {
   if (has_access_control(mix_)) later(mix_.access_changes_every);
-  if (mix_.etcd_level_from) driver_.after(*mix_.etcd_level_from, [this] { reach_etcd_level(); });
+  if (mix_.upgrade_from) driver_.after(*mix_.upgrade_from, [this] { reach_newest_level(); });
 }
 
 void Users::submit(std::size_t node, RequestBody body, const Caller& caller) {
@@ -100,14 +101,17 @@ void Users::upgrade(std::size_t node) {
   driver_.perform(Crash{.server = {node}, .down = 0s});
 }
 
-void Users::reach_etcd_level() {
-  if (driver_.model().settings().feature_level == kv::kFeatureLevel) return;
-  const std::uint64_t newest = driver_.now() < Instant(mix_.compression_from)
-                                   ? kv::level_of(kv::Capability::kCompression) - 1
-                                   : kv::kFeatureLevel;
-  if (driver_.model().settings().feature_level < newest)
-    raise_level(draw(2) == 0 ? newest : kv::level_of(kv::Capability::kWriteAheadFile) + draw(3));
-  driver_.after(choices_.between(0us, 300ms, Stream::kAccess), [this] { reach_etcd_level(); });
+void Users::reach_newest_level() {
+  const std::uint64_t level = driver_.model().settings().feature_level;
+  if (level == kv::kFeatureLevel) return;
+  upgrade(draw(driver_.size()));
+  if (const auto node = choose_node()) {
+    driver_.perform(Connect{{*node}});
+    const std::uint64_t next =
+        draw(2) == 0 ? std::max(level + 1, kv::kLowestLevel) : kv::kFeatureLevel;
+    submit(*node, kv::Command(kv::ChangeSettings{{{"feature_level", next}}}), root());
+  }
+  driver_.after(choices_.between(0us, 300ms, Stream::kAccess), [this] { reach_newest_level(); });
 }
 
 void Users::later(Duration longest) {
@@ -122,10 +126,6 @@ std::optional<std::size_t> Users::choose_node() {
 
 void Users::act() {
   constexpr Duration kSoon = 200ms;
-  if (driver_.model().settings().feature_level < 2) {
-    raise_level(kv::level_of(kv::Capability::kAccessControl));
-    return later(kSoon);
-  }
   const auto node = choose_node();
   if (!node) return later(kSoon);
   const std::vector<kv::ChangeAccess> missing = repairs();
@@ -176,18 +176,6 @@ void Users::use_own_credential(std::size_t node) {
   } else {
     submit(node, kv::Command(kv::ChangeAccess{kv::ReplaceOwnToken{new_hash()}}), caller);
   }
-}
-
-void Users::raise_level(std::uint64_t level) {
-  upgrade(draw(driver_.size()));
-  const auto node = choose_node();
-  if (!node) return;
-  driver_.perform(Connect{{*node}});
-  // A change before the level is raised must have no effect.
-  if (level == kv::level_of(kv::Capability::kAccessControl) && draw(8) == 0) {
-    submit(*node, kv::Command(any_change()));
-  }
-  submit(*node, kv::Command(kv::ChangeSettings{{{"feature_level", level}}}), root());
 }
 
 std::vector<kv::ChangeAccess> Users::repairs() {

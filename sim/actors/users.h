@@ -40,9 +40,8 @@ class Users {
   void submit(std::size_t node, RequestBody body, const Caller& caller = {});
   // Restarts the node if it runs an old version, and the time of those is over.
   void upgrade(std::size_t node);
-  void raise_level(std::uint64_t level);
-  // Raises the level to the newest, sometimes by way of 3, 4 or 5, until that is committed.
-  void reach_etcd_level();
+  // Upgrades servers and raises the level, sometimes step by step, until the newest is committed.
+  void reach_newest_level();
   // Returns changes that lead to the usual users and roles, with access control on.
   std::vector<kv::ChangeAccess> repairs();
   kv::ChangeAccess any_change();

@@ -130,11 +130,8 @@ void Workload::answered(std::size_t number, const Outcome* outcome) {
 void Workload::reuse_lease_id() {
   constexpr kv::LeaseId kId(std::uint64_t{1} << 63);
   constexpr Duration kTtl = 1s;
-  if (has_etcd_level(driver_)) {
-    driver_.perform(Request{.body = kv::Command(kv::RevokeLease{kId}), .caller = users_.root()});
-    driver_.perform(
-        Request{.body = kv::Command(kv::GrantLease{kTtl, kId}), .caller = users_.root()});
-  }
+  driver_.perform(Request{.body = kv::Command(kv::RevokeLease{kId}), .caller = users_.root()});
+  driver_.perform(Request{.body = kv::Command(kv::GrantLease{kTtl, kId}), .caller = users_.root()});
   const Setup& setup = driver_.world().setup();
   const Duration commit = setup.background.disk_most + setup.background.delay_most;
   const Duration late = choices_.between(0us, commit, Stream::kEtcd, clients_.size());

@@ -21,7 +21,7 @@ class Workload {
       : load_(load), driver_(driver), users_(users), choices_(choices), clients_(load.clients) {}
 
   void start();
-  // Starts one more client, which uses the commands of feature level 4 on one lease ID.
+  // Starts one more client, which uses the commands for etcd's API on one lease ID.
   void reuse_lease_id();
   // Sends no new requests.
   void stop() { stopped_ = true; }

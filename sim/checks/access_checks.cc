@@ -230,7 +230,7 @@ void AccessChecks::check_level(Process& process, const Replica& replica,
     const std::uint64_t level = level_set_by(entry);
     if (level <= current) continue;
     check(process.note.level >= level, "features-noted", raft.state().self.id.name());
-    if (!raft.is_leader() || entry.term != raft.term()) continue;
+    if (!raft.is_leader() || entry.term != raft.term() || level == kv::kLowestLevel) continue;
     // A rewritten database gets its entries a second time.
     if (raft::at_least_as_up_to_date(process.last_raise, {entry.index, entry.term})) continue;
     process.last_raise = {entry.index, entry.term};

@@ -64,18 +64,16 @@ AllChecks::AllChecks(const World& world)
     keys_.emplace().exclude(kv::KeyRange::of_prefix("lock/"));
     if (setup_.restored_keys != 0) keys_->exclude(kv::KeyRange::of_prefix("k"));
   }
-  if (setup_.first_level > 1)
-    checker_.issued(command_hash(first_level_command(setup_.first_level)));
   kv::Store first;
   if (setup_.restored_keys != 0) {
     Model old;
-    for (const kv::Command& command : Backup::commands(setup_.restored_keys)) {
+    for (const kv::Command& command : Backup::commands(setup_)) {
       const Bytes bytes = kv::encode_command(command);
       old.apply(&bytes, raft::Term(1));
     }
     checker_.restore(Backup::kPosition, founders_of(setup_),
                      old.restored(Backup::kPosition.index, Backup::kGap));
-    first = Backup::restored(setup_.restored_keys);
+    first = Backup::restored(setup_);
   }
   if (!setup_.damaged_states) access_.emplace(checker_, std::move(first));
 }

@@ -46,7 +46,6 @@ void History::returned(OperationId id, const Outcome& outcome, Instant now) {
   const auto* applied = std::get_if<WriteApplied>(&outcome);
   // A write that was denied when it was applied has an entry, like any other write.
   const bool denied = denial_in(outcome) != nullptr && (!write || applied == nullptr);
-  check(!denied || cluster_.model().settings().feature_level > 1, "answers-the-request", "denied");
   if (denied || refuses_level(outcome) || std::holds_alternative<NotApplied>(outcome)) {
     ++refused_;
     if (write) cluster_.refused(operation.command);

@@ -59,6 +59,12 @@ bool changes_history_limit(const kv::CommandBody& body) {
          change->values.front().name.starts_with("history_");
 }
 
+bool sets_level_as_server(const kv::Command& command) {
+  const auto* change = std::get_if<kv::ChangeSettings>(&command.body);
+  return change != nullptr && command.caller.is_server() &&
+         std::ranges::count(change->values, "feature_level", &kv::SettingValue::name) > 0;
+}
+
 // Checks that a member without a name never votes, and that a server which joins from its address
 // takes its place.
 void check_unnamed(const raft::Configuration& from, const raft::Configuration& to,
@@ -312,9 +318,12 @@ void ClusterChecker::add_commit(std::size_t node, const raft::Raft& raft, raft::
   CommittedEntry committed{
       .term = entry.term, .commit_term = raft.term(), .chain = chain, .at = now_};
   const auto* command = std::get_if<raft::Command>(&entry.payload);
+  const std::uint64_t level = model_.settings().feature_level;
   committed.expected = model_.apply(command == nullptr ? nullptr : &command->payload, entry.term);
   if (command != nullptr) {
     const auto decoded = kv::decode_command(command->payload);
+    check(level >= kv::kLowestLevel || (decoded && decoded->caller.is_server()),
+          "raised-before-writes", "index " + std::to_string(index.value()));
     if (decoded && !std::holds_alternative<kv::Denied>(committed.expected)) {
       sessions_.committed(*decoded, committed.expected, now_);
       leases_.committed(*decoded, committed.expected, model_, index, now_);
@@ -325,7 +334,8 @@ void ClusterChecker::add_commit(std::size_t node, const raft::Raft& raft, raft::
       if (model_.revision(index) != model_.revision(index.previous()))
         locks_.client_changed(model_.changed_at(model_.revision(index)));
       committed.command = command_hash(command->payload);
-      if (decoded && changes_history_limit(decoded->body)) issued(committed.command);
+      if (decoded && (changes_history_limit(decoded->body) || sets_level_as_server(*decoded)))
+        issued(committed.command);
       commands_[committed.command].at.push_back(index);
       check_once(committed.command);
     }

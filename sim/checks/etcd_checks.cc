@@ -52,8 +52,6 @@ void EtcdChecks::count(const kv::Command& command, const kv::CommandResult& resu
                        const kv::Store& store) {
   using enum EtcdCounts::Case;
   auto& of = counts_.of;
-  const bool reached = store.settings().has(kv::Capability::kExtendedCommands);
-  of[kRuns] = reached ? 1 : 0;
   if (const auto* granted = std::get_if<kv::LeaseGranted>(&result)) {
     if (!granted_.insert(granted->id).second) ++of[kReusedIds];
   }
@@ -63,7 +61,6 @@ void EtcdChecks::count(const kv::Command& command, const kv::CommandResult& resu
     }
   }
   if (!is_of_etcd_level(command.body)) return;
-  if (!reached) ++of[kBelowLevel];
   if (std::holds_alternative<kv::TransactionDone>(result)) ++of[kTransactions];
   if (std::holds_alternative<kv::Unmet>(result)) ++of[kUnmet];
   if (std::holds_alternative<kv::CompactionDone>(result)) ++of[kCompactions];

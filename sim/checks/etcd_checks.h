@@ -9,11 +9,9 @@
 
 namespace anchor::sim {
 
-// How often each case of feature level 4 occurred.
+// How often each case of the commands for etcd's clients occurred.
 struct EtcdCounts {
   enum Case : std::uint8_t {
-    kRuns,        // that reached the level
-    kBelowLevel,  // commands that were committed before that
     kTransactions,
     kUnmet,
     kReadTransactions,
@@ -26,8 +24,8 @@ struct EtcdCounts {
     kCases,
   };
   static constexpr std::array<const char*, kCases> kNames = {
-      "runs",       "below_level",   "transactions", "unmet",  "read_transactions", "large_views",
-      "reused_ids", "spared_leases", "compactions",  "logins", "restores"};
+      "transactions", "unmet",  "read_transactions", "large_views", "reused_ids", "spared_leases",
+      "compactions",  "logins", "restores"};
 
   void add(const EtcdCounts& other) {
     for (std::size_t i = 0; i < of.size(); ++i) of[i] += other.of[i];
@@ -36,8 +34,7 @@ struct EtcdCounts {
   std::array<std::uint64_t, kCases> of{};
 };
 
-// Compares the logins and the compaction of a store with the model, and counts the cases of feature
-// level 4.
+// Compares the logins and the compaction of a store with the model, and counts the cases.
 class EtcdChecks {
  public:
   explicit EtcdChecks(const ClusterChecker& checker) : checker_(checker) {}

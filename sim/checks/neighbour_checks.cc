@@ -22,10 +22,7 @@ void NeighbourChecks::stepped(const Node& node, const std::vector<Input>& inputs
   };
   const kv::Settings& settings = store.settings();
   const bool keeps_none = settings.history_revisions == 0 || settings.history_bytes == 0;
-  const bool is_alone_too_large =
-      store.revision() == revision_.next() && !settings.has(kv::Capability::kKeepsNewestRevision);
-  check(keeps_none || is_alone_too_large || std::ranges::any_of(inputs, is_snapshot),
-        "watches-see-each-change",
+  check(keeps_none || std::ranges::any_of(inputs, is_snapshot), "watches-see-each-change",
         node.id.name() + " compacts revision " + std::to_string(revision_.next().value()) +
             " in the step that applies it");
 }

@@ -111,8 +111,7 @@ void QueueChecks::requested(const ClientRequest& request) {
   }
   if (keys.empty()) return;
   Put put{keys.front(), process_.newest()};
-  if (process_.node.replica->store().settings().feature_level >= 4)
-    put.snapshots = process_.node.snapshots_installed;
+  put.snapshots = process_.node.snapshots_installed;
   puts_.emplace(request.id, std::move(put));
 }
 

@@ -73,8 +73,8 @@ class QueueChecks {
   struct Put {
     std::string key;
     kv::Revision after;
-    // The node's installed snapshots; nullopt if the feature level gives commands no origin.
-    std::optional<std::uint64_t> snapshots{};
+    // The node's installed snapshots.
+    std::uint64_t snapshots = 0;
     kv::Revision written{};  // zero if the outcome is unknown
     bool waited = false;     // its call has seen the key behind another
   };

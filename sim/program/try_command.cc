@@ -79,9 +79,7 @@ Result<Instant> end_of_fault(const TraceLine& line, const Setup& setup) {
 }
 
 Result<Setup> setup_of(const TryArguments& arguments) {
-  // Without a dictionary, values keep their size.
-  Setup setup{
-      .nodes = arguments.nodes, .first_level = kv::kFeatureLevel, .training_bytes = 1ULL << 50};
+  Setup setup{.nodes = arguments.nodes, .training_bytes = kNoTraining};
   setup.raft.ping_interval = 1s;
   Background& background = setup.background;
   Duration rtt{};

@@ -218,12 +218,6 @@ class ActionNotes {
   const World& world_;
 };
 
-bool is_valid_at_level(const kv::CommandBody& body, std::uint64_t level) {
-  kv::Store store;
-  store.apply(kv::Command(kv::ChangeSettings{{{"feature_level", level}}}));
-  return !std::holds_alternative<kv::InvalidCommand>(store.apply(kv::Command(body)));
-}
-
 const kv::CommandResult* command_result_in(const Outcome* outcome) {
   const auto* applied = std::get_if<WriteApplied>(outcome);
   return applied != nullptr ? &applied->result : nullptr;
@@ -255,21 +249,6 @@ bool caller_matters_only_for_rights(const RequestBody& request) {
 bool is_notable_failure(const TraceLine& line, const Outcome* outcome) {
   if (line.at) return is_rejection(outcome);
   return std::get_if<ReadDone>(outcome) == nullptr && answer_word(outcome) != "ok";
-}
-
-std::string note_on_level(const RequestBody& request, const Outcome* outcome, std::uint64_t level) {
-  const auto* command = std::get_if<kv::Command>(&request);
-  if (command == nullptr || std::get_if<kv::InvalidCommand>(command_result_in(outcome)) == nullptr)
-    return {};
-  std::uint64_t needed = level;
-  while (needed <= kv::kFeatureLevel && !is_valid_at_level(command->body, needed)) ++needed;
-  if (needed == level || needed > kv::kFeatureLevel) return {};
-  return "the request needs feature level " + std::to_string(needed) +
-         ", and the cluster has level " + std::to_string(level) + "; " + level_advice();
-}
-
-std::string level_advice() {
-  return "put 'feature-level " + std::to_string(kv::kFeatureLevel) + "' before the first step";
 }
 
 }  // namespace anchor::sim

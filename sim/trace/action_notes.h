@@ -15,9 +15,5 @@ std::string note_on(const World& world, const Action& action);
 bool caller_matters_only_for_rights(const RequestBody& request);
 // Returns whether the answer to the line's request needs a note, unless a later line expects it.
 bool is_notable_failure(const TraceLine& line, const Outcome* outcome);
-// Returns an empty text unless the request has failed because it needs a higher feature level.
-std::string note_on_level(const RequestBody& request, const Outcome* outcome, std::uint64_t level);
-// Tells the writer of a trace how to get the newest feature level.
-std::string level_advice();
 
 }  // namespace anchor::sim

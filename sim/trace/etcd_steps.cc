@@ -68,17 +68,8 @@ void EtcdSteps::follow_watches(const EtcdEvent& event, WatchLines& lines) const 
 void EtcdSteps::end(const Step& step, const Outcome* outcome) {
   step.answered(outcome);
   if (!report_) return;
-  const std::uint64_t current = driver_.model().settings().feature_level;
   const auto* lead = std::get_if<EtcdLead>(&step.call.method);
-  std::string level;
-  if (const auto* request = std::get_if<EtcdRequest>(&step.call.method)) {
-    level = note_on_level(request->body, outcome, current);
-  } else if (lead != nullptr && lead->value) {
-    level = note_on_level(kv::Command(etcd::proclamation(lead->leader, *lead->value)), outcome,
-                          current);
-  }
-  note(*step.line, level);
-  if (level.empty() && is_notable_failure(*step.line, outcome))
+  if (is_notable_failure(*step.line, outcome))
     failures_.emplace_back(step.line, answer_text(outcome));
   if (outcome == nullptr || lead == nullptr) return;
   const auto* done = etcd::result_in<kv::TransactionDone>(*outcome);

@@ -418,7 +418,6 @@ void visit_settings(const Visit& visit) {
   of_raft("snapshot-window-bytes", &raft::Options::snapshot_window_bytes);
   of_raft("snapshot-bytes-per-second", &raft::Options::snapshot_bytes_per_second);
   of_setup("snapshot-bytes", &Setup::snapshot_bytes);
-  of_setup("defers-snapshots", &Setup::defers_snapshots);
   of_setup("long-log-bytes", &Setup::long_log_bytes);
   of_setup("two-states-bytes", &Setup::two_states_bytes);
   of_setup("memory-bytes", &Setup::memory_bytes);

@@ -97,9 +97,7 @@ void StepAudit::repaired(const Node& node, const repair::Outcome& outcome) {
   const auto entry = awaited_.extract({Awaited::kDamage, node.number});
   const auto* refused = std::get_if<repair::Refused>(&outcome);
   if (entry.empty() || refused == nullptr) return;
-  const bool old = !kv::level_has(node.disk->image().features.level, kv::Capability::kShortenedLog);
-  note(*entry.mapped(), node.id.name() + " refuses to start: " + refused->reason +
-                            (old ? "; " + level_advice() : ""));
+  note(*entry.mapped(), node.id.name() + " refuses to start: " + refused->reason);
 }
 
 void StepAudit::stepped(const Node& node, const std::vector<Input>& inputs, const Output& output) {
@@ -119,8 +117,6 @@ void StepAudit::stepped(const Node& node, const std::vector<Input>& inputs, cons
 // --- Clients ------------------------------------------------------------------------------------
 
 std::string StepAudit::note_on_answer(const Request& request, const Outcome* outcome) const {
-  if (std::holds_alternative<kv::Command>(request.body))
-    return note_on_level(request.body, outcome, driver_.model().settings().feature_level);
   const auto* add = std::get_if<raft::AddServer>(std::get_if<raft::AdminRequest>(&request.body));
   const auto* done = std::get_if<AdminDone>(outcome);
   if (add == nullptr || done == nullptr || request.never_starts) return {};

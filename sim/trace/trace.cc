@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "sim/trace/format_one.h"
 #include "sim/trace/grammar.h"
 #include "sim/trace/synonyms.h"
 
@@ -13,7 +14,7 @@ namespace anchor::sim {
 namespace {
 
 constexpr std::string_view kMagic = "anchor-trace";
-constexpr std::string_view kVersion = "1";
+constexpr std::string_view kVersion = "2";
 constexpr std::string_view kRecorded = "recorded";
 
 // Checks steps in their order.
@@ -57,8 +58,11 @@ class TraceParser {
     if (words->empty()) return {};
     if (!std::exchange(begun_, true)) {
       story_.end_head_line();
+      if (words->back() == "1") format_one_.emplace(trace_.setup);
       return check_version(*words);
     }
+    if (format_one_ && !steps_) FormatOne::translate_settings(*words);
+    if (words->empty()) return {};
     TraceLine line{.words = *std::move(words), .number = number};
     if (!note.empty()) trace_.notes.push_back({line, note});
     const bool of_head =
@@ -79,6 +83,7 @@ class TraceParser {
 
   Result<Trace> finish() {
     if (!begun_) return failure("1: " + check_version({}).error().message);
+    end_head();
     if (const auto valid = check_head(); !valid) return std::unexpected(valid.error());
     const Background& background = trace_.setup.background;
     if (background.straggler_ppm == 0) note_if_set("longest-straggler", "stragglers");
@@ -91,6 +96,12 @@ class TraceParser {
  private:
   static bool is_recorded_mark(const TraceLine& line) {
     return line.words.size() == 1 && line.verb() == kRecorded;
+  }
+
+  void end_head() {
+    if (steps_) return;
+    if (format_one_) format_one_->end_head(trace_.setup);
+    steps_.emplace(trace_.setup);
   }
 
   Result<void> take_setting(const TraceLine& line) {
@@ -132,7 +143,8 @@ class TraceParser {
       written.at = Instant(*time);
       written.words.erase(written.words.begin());
     }
-    if (!steps_) steps_.emplace(trace_.setup);
+    end_head();
+    if (format_one_) format_one_->translate_step(written.words);
     auto lines = without_synonyms(std::move(written), trace_.setup.nodes);
     if (!lines) return std::unexpected(lines.error());
     for (TraceLine& line : *lines) {
@@ -147,9 +159,9 @@ class TraceParser {
   static Result<void> check_version(const Words& words) {
     if (words.size() != 2 || words[0] != kMagic)
       return failure("a trace begins with the line 'anchor-trace " + std::string(kVersion) + "'");
-    if (words[1] == kVersion) return {};
+    if (words[1] == "1" || words[1] == kVersion) return {};
     return failure("the trace has format " + harmless(in_quotes(words[1])) +
-                   ", and this anchor-sim reads format " + std::string(kVersion) +
+                   ", and this anchor-sim reads formats 1 and " + std::string(kVersion) +
                    "; use the version that wrote it");
   }
 
@@ -159,6 +171,7 @@ class TraceParser {
   std::map<std::string, std::size_t> settings_;  // their lines
   SettingSynonyms synonyms_;
   StoryReader story_;
+  std::optional<FormatOne> format_one_;
   std::optional<StepReader> steps_;
 };
 

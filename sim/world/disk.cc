@@ -64,7 +64,6 @@ void Disk::begin() {
 // first ends the former's commits with a barrier. The second copy of the hard state is one more.
 DiskEffort Disk::effort(bool syncs_slowly) const {
   constexpr std::uint64_t kHalfFileBytes = 2 << 20;
-  constexpr std::uint64_t kWriteAheadLevel = 3;
   constexpr std::uint64_t kLargeCommitBytes = 64 << 10;
   constexpr std::uint64_t kLargeEntryBytes = 2 << 10;
   std::uint64_t bytes = 0;
@@ -73,12 +72,11 @@ DiskEffort Disk::effort(bool syncs_slowly) const {
     entries += batch.entries.size();
     for (const raft::Entry& entry : batch.entries) bytes += raft::entry_bytes(entry);
   }
-  const bool writes_ahead = image_.features.level >= kWriteAheadLevel;
   const bool large =
       bytes >= kHalfFileBytes ||
       (!syncs_slowly && bytes >= std::max(kLargeCommitBytes, entries * kLargeEntryBytes));
-  if (writes_ahead && !large && std::ranges::none_of(writing_, needs_database)) return {1, bytes};
-  const bool barrier = writes_ahead && before_last_commit_;
+  if (!large && std::ranges::none_of(writing_, needs_database)) return {1, bytes};
+  const bool barrier = before_last_commit_.has_value();
   const bool copy = std::ranges::any_of(writing_, may_change_stable_state);
   return {2 + std::uint64_t{barrier} + std::uint64_t{copy}, bytes};
 }
@@ -185,10 +183,7 @@ bool Disk::can_rot(const Decay& decay) const {
   if (doubted_end())
     return has_record && decay.harm == Decay::Harm::kFlipped && hole() == raft::Index();
   if (damage() || files_ != Files::kPresent) return false;
-  if (decay.is_of_commit()) {
-    return kv::level_has(image_.features.level, kv::Capability::kWriteAheadFile) &&
-           (decay.part == Decay::Part::kTornCommit || before_last_commit_);
-  }
+  if (decay.is_of_commit()) return decay.part == Decay::Part::kTornCommit || before_last_commit_;
   const bool swaps = decay.harm == Decay::Harm::kSwapped;
   if (decay.part == Decay::Part::kRecord) return !swaps && has_record;
   // A snapshot that the log does not reach yet is like a last write: its loss is not noticed.
@@ -399,8 +394,7 @@ void Disk::write(const raft::PersistBatch& batch) {
   if (batch.member_records) image_.member_records = *batch.member_records;
   if (batch.contradicted) image_.contradicted = *batch.contradicted;
   if (batch.features) image_.features = *batch.features;
-  if (kv::level_has(image_.features.level, kv::Capability::kLongLog))
-    image_.discarded = compact_to_;
+  image_.discarded = compact_to_;
   if (batch.commit_index) store_commit_index(*batch.commit_index);
   if (may_change_stable_state(batch)) {
     image_.stable.update(batch);

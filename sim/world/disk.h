@@ -46,7 +46,7 @@ struct DiskImage {
   // The records start after this index.
   raft::Index base;
   std::vector<Record> records;
-  // The records up to this index are obsolete. Stored only with kv::Capability::kLongLog.
+  // The records up to this index are obsolete.
   raft::Index discarded;
   // The newest durable snapshot. It replaces all entries up to its position.
   raft::LogPosition snapshot;

@@ -9,11 +9,17 @@
 namespace anchor::sim {
 namespace {
 
-// As in a real bootstrap, every founder's second entry sets a feature level above 1.
-Disk at_feature_level(std::uint64_t level, Disk disk) {
-  if (level == 1) return disk;
-  const raft::Entry entry{raft::Index(2), raft::Term(1), raft::Command{first_level_command(level)}};
-  disk.submit({.id = {}, .entries = {entry}, .features = raft::FeatureNote{level, raft::Index()}});
+kv::Command first_level_command(std::uint64_t level) {
+  return kv::ChangeSettings{{{"feature_level", level}}};
+}
+
+// As in a real bootstrap, every founder's second entry sets the feature level.
+Disk at_first_level(const Setup& setup, Disk disk) {
+  const Bytes command =
+      kv::encode_command(first_level_command(setup.first_level), Caller::server());
+  disk.submit({.id = {},
+               .entries = {{raft::Index(2), raft::Term(1), raft::Command{command}}},
+               .features = raft::FeatureNote{setup.first_level, raft::Index()}});
   disk.begin();
   disk.complete();
   return disk;
@@ -29,7 +35,7 @@ codec::StableState founder_state(std::size_t number) {
 Disk disk_with_backup(const Setup& setup, std::size_t number,
                       const raft::SharedConfiguration& members) {
   Disk disk(founder_state(number), std::vector<raft::Entry>());
-  SnapshotSave save{Backup::kPosition, {}, Backup::restored(setup.restored_keys)};
+  SnapshotSave save{Backup::kPosition, {}, Backup::restored(setup)};
   save.configuration = {Backup::kPosition.index, members};
   disk.snapshots().begin_save(std::move(save));
   while (disk.snapshots().busy()) disk.step_snapshots();
@@ -38,20 +44,24 @@ Disk disk_with_backup(const Setup& setup, std::size_t number,
 
 }  // namespace
 
-std::vector<kv::Command> Backup::commands(std::size_t keys) {
-  std::vector<kv::Command> commands{kv::OpenSession{}, kv::GrantLease{2s}};
+std::vector<kv::Command> Backup::commands(const Setup& setup) {
+  const std::size_t keys = setup.restored_keys;
+  std::vector<kv::Command> commands{first_level_command(setup.first_level), kv::OpenSession{},
+                                    kv::GrantLease{2s}};
   for (std::size_t i = 0; i < 2 * keys; ++i) {
     kv::Put put{"k" + std::to_string(i % keys), Bytes::copy_of("old-" + std::to_string(i)), {}};
     if (i % 5 == 1) put.lease = kv::LeaseId(1);
     if (i % 5 == 2) put.ttl = 3s;
     commands.emplace_back(std::move(put), kv::SessionWrite{kv::SessionId(1), i + 1});
   }
+  if (setup.first_level < kv::kLowestLevel)
+    commands.emplace_back(kv::ChangeSettings{kv::raise_to_lowest_level()});
   return commands;
 }
 
-kv::Store Backup::restored(std::size_t keys) {
+kv::Store Backup::restored(const Setup& setup) {
   kv::Store store;
-  for (const kv::Command& command : commands(keys)) store.apply(command);
+  for (const kv::Command& command : commands(setup)) store.apply(command);
   store.skip_ahead(kGap);
   return store;
 }
@@ -69,16 +79,11 @@ raft::SharedConfiguration founders_of(const Setup& setup) {
       raft::founding_configuration(std::move(founders)));
 }
 
-Bytes first_level_command(std::uint64_t level) {
-  const kv::Command raise(kv::ChangeSettings{{{"feature_level", level}}});
-  return kv::encode_command(raise, Caller::server());
-}
-
 Disk founder_disk(const Setup& setup, std::size_t number) {
   if (setup.restored_keys == 0)
-    return at_feature_level(setup.first_level,
-                            Disk(founder_state(number),
-                                 {raft::Entry{raft::Index(1), raft::Term(1), founders_of(setup)}}));
+    return at_first_level(setup,
+                          Disk(founder_state(number),
+                               {raft::Entry{raft::Index(1), raft::Term(1), founders_of(setup)}}));
   return disk_with_backup(setup, number, founders_of(setup));
 }
 

@@ -18,14 +18,12 @@ struct Backup {
   static constexpr std::uint64_t kGap = 1000;
 
   // Returns the commands that the old cluster had applied.
-  static std::vector<kv::Command> commands(std::size_t keys);
+  static std::vector<kv::Command> commands(const Setup& setup);
   // Returns the state of the restored cluster.
-  static kv::Store restored(std::size_t keys);
+  static kv::Store restored(const Setup& setup);
 };
 
 raft::SharedConfiguration founders_of(const Setup& setup);
-// Returns the command with which founders set a feature level above 1.
-Bytes first_level_command(std::uint64_t level);
 // Returns a founder's disk after the bootstrap, or after the restore.
 Disk founder_disk(const Setup& setup, std::size_t number);
 // Only the source has the data.

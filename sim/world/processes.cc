@@ -108,7 +108,8 @@ void Processes::run_replica(Node& node, storage::RecoveredMember recovered,
   const raft::Raft& raft = node.replica->raft();
   raft::ServerStart hello = raft.state().start;
   // An old version cannot open a newer directory.
-  hello.feature_level = std::max(node.options.feature_level, image.features.level);
+  hello.feature_level =
+      std::max({node.options.feature_level, image.features.level, kv::kOldestPeerLevel});
   node.start = std::make_shared<const raft::ServerStart>(std::move(hello));
   node.accepted.clear();
   node.said.clear();

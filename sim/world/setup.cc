@@ -42,8 +42,6 @@ Result<void> check_setup(const Setup& setup) {
     return failure("a restored cluster begins with one server and at most 1,000 keys");
   if (setup.first_level == 0 || setup.first_level > kv::kFeatureLevel)
     return failure("the feature level must be from 1 to " + std::to_string(kv::kFeatureLevel));
-  if (setup.restored_keys != 0 && setup.first_level != 1)
-    return failure("a restored cluster begins at feature level 1; use 'set feature_level'");
   if (raft.heartbeat_interval < 1ms || 3 * raft.heartbeat_interval >= raft.election_timeout)
     return failure(
         "the heartbeat interval must be at least 1ms, and below a third of the election timeout");
@@ -88,7 +86,6 @@ Replica::Options replica_options(const Setup& setup, Duration election_timeout,
                                  std::uint64_t seed) {
   raft::Options raft = setup.raft;
   raft.election_timeout = election_timeout;
-  if (setup.defers_snapshots) raft.deferred_bytes = raft.log_bytes / 4;
   return {.raft = raft,
           .seed = seed,
           .leader_wait = 4 * setup.raft.election_timeout,

@@ -56,6 +56,9 @@ struct Background {
 // Maximum number of servers, including spares.
 inline constexpr std::size_t kMostServers = 16;
 
+// A Setup::training_bytes that no run reaches. Without a dictionary, values keep their size.
+inline constexpr std::uint64_t kNoTraining = 1ULL << 50;
+
 // What a world is made from. It is the head of a trace.
 struct Setup {
   std::uint64_t seed = 1;
@@ -66,8 +69,9 @@ struct Setup {
   std::size_t restored_keys = 0;
   // The founders take those keys over from etcd instead, and may be several.
   bool taken_over = false;
-  // The feature level with which the founders bootstrap the cluster.
-  std::uint64_t first_level = 1;
+  // The feature level of the founders' data. Below kv::kLowestLevel, that data stands for an old
+  // release's.
+  std::uint64_t first_level = kv::kFeatureLevel;
 
   raft::Options raft{};
   std::uint64_t apply_bytes = 1 << 20;
@@ -76,8 +80,6 @@ struct Setup {
   std::size_t waiting_requests = 100'000;
   std::size_t waiting_bytes = 128 << 20;
   std::uint64_t snapshot_bytes = 64 << 20;
-  // Whether a snapshot that is larger than that waits for more entries.
-  bool defers_snapshots = false;
   std::uint64_t long_log_bytes = 0;
   std::uint64_t two_states_bytes = UINT64_MAX;
   // If not zero, each server's shortage of memory also follows from the items that it holds.
@@ -122,6 +124,10 @@ inline bool clocks_sound(const Setup& setup) {
 // Returns whether lease reads may be sent, and must be linearizable.
 inline bool leases_promised(const Setup& setup) {
   return clocks_sound(setup) || setup.trusts_any_clock || setup.waits_for_harm;
+}
+
+inline bool has_second_connection(const Setup& setup) {
+  return setup.raft.ping_interval != Duration();
 }
 
 Replica::Options replica_options(const Setup& setup, Duration election_timeout, std::uint64_t seed);

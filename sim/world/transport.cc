@@ -16,8 +16,7 @@ namespace anchor::sim {
 
 void Transport::send(Node& node, const std::vector<raft::Message>& messages) {
   for (const raft::Message& message : messages) {
-    if (raft::is_heartbeat_or_ping(message.body) && !has_second_connection(node, message.to))
-      continue;
+    if (raft::is_heartbeat_or_ping(message.body) && !has_second_connection(state_.setup)) continue;
     state_.tell(&Witness::sending, node, message);
     const Bytes frame = codec::encode_message(kClusterId, message);
     std::uint64_t header = 0;
@@ -25,14 +24,6 @@ void Transport::send(Node& node, const std::vector<raft::Message>& messages) {
     state_.timeline.note(header);
     if (!is_unnamed(message.to.id)) post(node, route(node, message.to), message, frame);
   }
-}
-
-// Processes that send no pings or report a feature level below 7 stand for versions without one.
-bool Transport::has_second_connection(const Node& sender, const raft::Peer& to) const {
-  const auto is_old = [](const Node& node) { return node.up() && node.start->feature_level < 7; };
-  const auto receiver = std::ranges::find(state_.nodes, to.id, &Node::id);
-  return state_.setup.raft.ping_interval != Duration() && !is_old(sender) &&
-         receiver != state_.nodes.end() && !is_old(*receiver);
 }
 
 // Returns the process that a message reaches. A process with a copy gets what is sent to its
@@ -79,7 +70,7 @@ void Transport::post(Node& from, Node& to, const raft::Message& message, const B
   const bool limited = state_.network.speed(from.number, to.number).bandwidth.limited();
   const bool overtakes = raft::is_heartbeat_or_ping(message.body) ||
                          (limited && raft::may_overtake(message.body, frame.size()) &&
-                          has_second_connection(from, message.to));
+                          has_second_connection(state_.setup));
   if (is_blocked(from, to, frame.size(), overtakes)) {
     state_.count(FaultCounts::kCut);
     return ends(Fate::kCut);

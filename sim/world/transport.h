@@ -51,7 +51,6 @@ class Transport {
   void tell_growth(const Node& from, Node& to, const Delivery& delivery);
   bool is_blocked(Node& from, Node& to, std::uint64_t bytes, bool overtakes);
   void end_blockages();
-  bool has_second_connection(const Node& sender, const raft::Peer& to) const;
   bool reaches(Node& node, const raft::Message& message, const Node& receiver);
   Node& route(const Node& sender, const raft::Peer& to);
   // Returns the rule that decides about the message, and uses it up.

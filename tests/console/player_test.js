@@ -212,7 +212,6 @@ test('each lesson plays to its end on a phone, and leads to the next', async (co
 // The player recognises these by the words of the simulator's events.
 test('the player shows expiring timeouts, a repair and the voters', async (context) => {
   const page = await openReport(context, [
-    'feature-level 7',
     '# A damaged server returns, and is removed.',
     'elect n1',
     'put k v',

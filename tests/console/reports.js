@@ -60,7 +60,7 @@ export async function openReportOf(context, source) {
 
 /** @param {TestContext} context @param {string[]} lines of a trace, after its first */
 export function openReport(context, lines) {
-  writeFileSync(TRACE, ['anchor-trace 1', ...lines].join('\n'));
+  writeFileSync(TRACE, ['anchor-trace 2', ...lines].join('\n'));
   return openReportOf(context, [TRACE]);
 }
 

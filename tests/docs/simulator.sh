@@ -62,7 +62,7 @@ exits 1 '*cannot write missing/report.html: No such file*' \
 echo 'crash n9' >>example.trace
 exits 1 "anchor-sim: example.trace:9: 'n9' does not exist*" anchor-sim replay example.trace
 
-printf '%s\n' 'anchor-trace 1' 'heal' 'expect n1 leads within 1s' >luck.trace
+printf '%s\n' 'anchor-trace 2' 'heal' 'expect n1 leads within 1s' >luck.trace
 exits 2 'luck.trace:2: note in 9 of 9 seeds*invariant=expectation*held in [1-8] of 9 seeds' \
   anchor-sim replay luck.trace --seeds 11..19
 again=$(anchor-sim replay luck.trace --seeds 11..19 2>&1 | sed -n 's/^ *replay: //p' || true)
@@ -79,7 +79,7 @@ exits 0 '*drop snapshot*no message matched*' anchor-sim try --seeds 1 --line '1s
 exits 1 '*expected a setting, or a fault*' anchor-sim try --line 'heal'
 exits 1 '*--kill leader@0s: skipped*no server leads*' anchor-sim try --seeds 1 --kill leader@0s
 
-printf '%s\n' 'anchor-trace 1' 'feature-level 5' 'elect n1' 'put a old' 'crash n3 for 1s' \
+printf '%s\n' 'anchor-trace 2' 'elect n1' 'put a old' 'crash n3 for 1s' \
   'put a new' 'crash n1' 'rot n2 last-commit for 1s' 'wait 40s' >lost.trace
 exits 0 '*Beyond repair at *n2 has lost entry*' anchor-sim explain lost.trace
 exits 0 '*beyond repair in 2 seeds*held in 0 of 2 seeds' anchor-sim replay lost.trace --seeds 2

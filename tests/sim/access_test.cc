@@ -25,7 +25,6 @@ TEST(AccessControl, ProfileReachesEachCaseAndAllowsMostRequests) {
   for (std::size_t i = 0; i < etcd.of.size(); ++i) {
     EXPECT_GT(etcd.of[i], 0U) << EtcdCounts::kNames[i];
   }
-  EXPECT_LT(etcd.of[EtcdCounts::kRuns], counts.of[AccessCounts::kRuns]) << "some stay at level 2";
   EXPECT_GT(counts.of[AccessCounts::kAllowed],
             3 * (counts.of[AccessCounts::kDeniedWrites] + counts.of[AccessCounts::kDeniedReads]));
 }

@@ -14,7 +14,8 @@ constexpr std::uint64_t kMiB = 1 << 20;
 constexpr const char* kPreferred = "0s configure n1 priority 1\n0s crash n1 for 1ms\n";
 
 Trial tried(const std::string& lines, Duration time, const Prober::Load& load = {}) {
-  const std::string settings = "ordered-links\ncounts-syncs\nping-interval 1s\nfeature-level 5\n";
+  const std::string settings =
+      "ordered-links\ncounts-syncs\nping-interval 1s\ntraining-bytes 1000000000\n";
   TriedSeed trial = try_seed({trace_of(settings + lines), time, load}, 1);
   EXPECT_FALSE(trial.result.violation);
   return trial;

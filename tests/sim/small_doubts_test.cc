@@ -99,7 +99,7 @@ TEST_P(SmallDoubts, WriteSurvivesIfItsHolderHasAnsweredAnyStart) {
   const Case& given = kCases.at(GetParam());
   std::size_t losses = 0;
   for (const std::string& history : all_histories()) {
-    std::string lines = lines_of(given, history, 5);
+    std::string lines = lines_of(given, history, 7);
     if (must_survive(given, history))
       lines += "expect a-leader within 5s\nget a\nexpect answer found is new\n";
     const SimulationResult result = replay(trace_of(lines));

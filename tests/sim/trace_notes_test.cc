@@ -72,9 +72,9 @@ TEST(TraceNotes, ReportOptionsWithoutEffect) {
   expect("role-grant r k", "the range is revoked");
   expect("user-set bob", "nothing changes");
   expect("calm others", "means all servers");
-  expect_in_trace("feature-level 5;configure n1 level 2", "'level' has no effect");
-  expect_in_trace("feature-level 5;user-add bob;get k as bob", "before 'access on'");
-  expect_in_trace("feature-level 5;user-add bob;etcd 1 call get k as bob", "before 'access on'");
+  expect_in_trace("configure n1 level 2", "'level' has no effect");
+  expect_in_trace("user-add bob;get k as bob", "before 'access on'");
+  expect_in_trace("user-add bob;etcd 1 call get k as bob", "before 'access on'");
 }
 
 TEST(TraceNotes, ReportStepsWithoutEffect) {
@@ -110,13 +110,6 @@ TEST(TraceNotes, ReportEffectsThatNeverCome) {
   expect("remove n3;add n3", "wipe it first");
 }
 
-TEST(TraceNotes, NameTheMissingFeatureLevel) {
-  expect("user-add bob", "needs feature level 2, and the cluster has level 1");
-  expect("grant 5s id 7;expect answer ok within 0s", "needs feature level 4");
-  expect("role-add r", "needs feature level 5");
-  expect("rot n2 database for 1ms;wait 2s", "put 'feature-level ");
-}
-
 TEST(TraceNotes, ReportFailedRequestsAndHollowExpectations) {
   expect("put k v if-present", "no line expects the answer: failed");
   expect("1s set feature_level 99", "no line expects the answer: failed");
@@ -128,7 +121,7 @@ TEST(TraceNotes, ReportFailedRequestsAndHollowExpectations) {
   expect("expect violation digest within 1s", "no effect on a violation");
   expect_in_trace("1s put k v", "ended before the answer");
   expect_in_trace("crash leader", "the run ends with this step");
-  expect_in_trace("feature-level 5;put k v;put k w;put k x;compact latest;watch k;wait 1s",
+  expect_in_trace("put k v;put k w;put k x;compact latest;watch k;wait 1s",
                   "watch: the watch has ended");
   expect_in_trace(
       "trusts-any-clock;elect n1;put k v;isolate n1;jump-clock n2 1s;wait 1s;expect violation "
@@ -137,11 +130,10 @@ TEST(TraceNotes, ReportFailedRequestsAndHollowExpectations) {
 }
 
 TEST(TraceNotes, ReportCallsOfEtcd) {
-  expect("etcd 1 call grant 5s id 7", "needs feature level 4");
   expect("etcd 1 lock j lease 9", "no line expects the answer: failed: unknown lease");
   expect("etcd 1 lock j;crash n1", "no line expects the answer: unknown");
   expect("etcd 1 lock j;etcd 2 lock j", "the run ended before the answer");
-  expect_in_trace("feature-level 5;3s etcd 1 proclaim j/1 5 v;wait 1s", "nothing changes");
+  expect_in_trace("3s etcd 1 proclaim j/1 5 v;wait 1s", "nothing changes");
   expect("etcd 1 resign j/1 5", "nothing changes");
   expect("etcd 1 call put k v;etcd 1 leave", "the call goes on");
   expect("etcd 1 call get k every 1s", "only on a stream");
@@ -150,15 +142,14 @@ TEST(TraceNotes, ReportCallsOfEtcd) {
   expect("etcd 1 watch a;etcd 1 watch b every 1s", "from its first step");
   expect("etcd 1 watch a id 1;etcd 1 watch b id 1", "the watch is refused: the id is taken");
   expect("etcd 1 watch a id 1;etcd 1 cancel 7", "has no watch with this id");
-  expect("etcd 1 proclaim j/1 5 v", "needs feature level 4");
-  expect_in_trace("feature-level 5;etcd 1 proclaim j/1 5 v;wait 1s", "failed: the condition");
+  expect_in_trace("etcd 1 proclaim j/1 5 v;wait 1s", "failed: the condition");
   EXPECT_EQ(notes_of(under_leader("etcd 1 watch a id 1;etcd 1 cancel 1")), "");
   EXPECT_EQ(notes_of(under_leader("etcd 1 lock j lease 9;expect answer failed")), "");
 }
 
 TEST(ExpectAnswer, LoginWithoutExpiryViolatesNothing) {
   const std::string steps = "user-add bob password x\nlog-in 1 as bob with password\n";
-  EXPECT_FALSE(replay(trace_of("feature-level 5\n" + steps + "expect answer ok\n")).violation);
+  EXPECT_FALSE(replay(trace_of(steps + "expect answer ok\n")).violation);
 }
 
 TEST(ExpectAnswer, IsAboutTheLastCallOfEitherApi) {

@@ -19,7 +19,7 @@ namespace {
 TEST(Story, HasTheCommentsBeforeBetweenAndAfterTheSteps) {
   const Story story = parsed(
                           "# Title\r\n#\r\n# First\n#   paragraph.\n# $ a command\n# Then text.\n"
-                          "anchor-trace 1\n"
+                          "anchor-trace 2\n"
                           "servers 5  # a setting\n"
                           "\n"
                           "## One.\n\n# Two.\n"
@@ -117,16 +117,28 @@ TEST(Trace, WordsOfTryAreTranslated) {
   expect("disk 2ms", "shortest-write 1ms\nlongest-write 3ms");
   for (const std::string line : {"kill", "kill @1s", "kill n1,", "kill n1@", "kill n1@1s+",
                                  "1s kill n1@2s", "rtt", "disk x", "nodes 99\nkill all"})
-    EXPECT_FALSE(parse_trace("anchor-trace 1\n" + line)) << line;
+    EXPECT_FALSE(parse_trace("anchor-trace 2\n" + line)) << line;
 }
 
-TEST(Trace, ClusterIsFoundedAtChosenFeatureLevel) {
-  for (const std::string step : {"user-add bob", "compact latest", "grant 5s id 77"})
-    EXPECT_EQ(verdict_of(trace_of("feature-level 5\nput k v\n" + step + "\nexpect answer ok")),
+TEST(Trace, ClusterHasNewestFeatureLevelUnlessItsDataIsOld) {
+  EXPECT_EQ(trace_of("").setup.first_level, kv::kFeatureLevel);
+  for (const std::string head : {"", "feature-level 1\n", "feature-level 4\n"}) {
+    for (const char* step : {"user-add bob", "compact latest", "grant 5s id 77"})
+      EXPECT_EQ(verdict_of(trace_of(head + "put k v\n" + step + "\nexpect answer ok")), "held");
+    EXPECT_EQ(verdict_of(trace_of(head + "elect n2\nwait 1s\nrot n1 database for "
+                                         "1s\nexpect n1 follows\nrecover")),
               "held");
-  EXPECT_EQ(verdict_of(trace_of("feature-level 5\nelect n2\nwait 1s\nrot n1 database for "
-                                "1s\nexpect n1 follows\nrecover")),
-            "held");
+  }
+}
+
+TEST(Trace, FormatOneKeepsItsIndexesAndLevels) {
+  const Trace trace = parsed(
+      "anchor-trace 1\ndefers-snapshots\nelect n1\nexpect n2 commit 2\nexpect n2 log 1,2\n"
+      "set feature_level 4\nexpect answer ok\nput index 3\nexpect key index is 3\n"
+      "drop append index 5 count 2\nput k v timeout 1ms\nexpect n2 log 1,2,2,2 for 1ms");
+  EXPECT_EQ(verdict_of(trace), "held");
+  EXPECT_EQ(trace.setup.training_bytes, kNoTraining);
+  EXPECT_EQ(verdict_of(parsed(trace_text(trace))), "held");
 }
 
 TEST(Trace, NarratorTellsAnswersAndNoFaultForElection) {
@@ -149,7 +161,7 @@ TEST(Trace, ManualNamesEveryVerbAndSetting) {
 
 TEST(Trace, MistakeIsReportedWithItsLine) {
   const auto expect = [](const std::string& lines, const std::string& message) {
-    const auto trace = parse_trace("anchor-trace 1\r\n\n# a comment\n" + lines);
+    const auto trace = parse_trace("anchor-trace 2\r\n\n# a comment\n" + lines);
     ASSERT_FALSE(trace) << lines;
     EXPECT_TRUE(trace.error().message.starts_with(message)) << trace.error().message;
   };

@@ -16,7 +16,7 @@ inline Trace parsed(const std::string& text) {
 }
 
 inline Trace trace_of(const std::string& lines) {
-  return parsed("anchor-trace 1\n" + lines);
+  return parsed("anchor-trace 2\n" + lines);
 }
 
 struct Recording {

@@ -65,7 +65,7 @@ TEST(WhatIf, FirstElectionIsNotPartOfFailover) {
 
 TEST(WhatIf, RecordedRunHasSameHash) {
   Recorder recorder;
-  const TriedSeed trial = try_seed({trace_of("feature-level 5\npower-off leader@1s+1s"), 3s}, 2,
+  const TriedSeed trial = try_seed({trace_of("power-off leader@1s+1s"), 3s}, 2,
                                    {[&](Driver& driver) { recorder.observe(driver); }});
   EXPECT_EQ(replay(parsed(trace_text(recorder.finish(trial.result)))).hash, trial.result.hash);
 }
