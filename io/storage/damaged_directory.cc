@@ -41,9 +41,7 @@ Result<void> give_up_log(const DataDirectory& directory, const codec::StableStat
   if (!done) return done;
   done = db::write_new_database(directory.path(), state, [&](const LmdbTransaction& transaction) {
     const Bytes members = codec::encode_membership(state.cluster_id, *state.notes.members);
-    const Result<void> put =
-        transaction.bucket(db::kStable).put(as_bytes(db::kMembershipKey), members.view());
-    return put ? db::put_features(transaction, {.id = {}, .features = state.notes.features}) : put;
+    return transaction.bucket(db::kStable).put(as_bytes(db::kMembershipKey), members.view());
   });
   return done ? db::install_new_database(directory.path()) : done;
 }

@@ -99,12 +99,9 @@ Result<void> write_new_database(const fs::path& directory, const codec::StableSt
   if (Result<void> removed = remove_new_database(directory); !removed) return removed;
   Result<Lmdb> database = open_database(directory, kNewDatabaseFile, Lmdb::Mode::kCreate);
   if (!database) return std::unexpected(database.error());
-  return database->update([&](const LmdbTransaction& transaction) {
-    Result<void> done = transaction.bucket(kStable).put(
-        as_bytes(kFormatVersionKey), to_big_endian(codec::kFirstDirectoryFormat));
-    if (done) done = put_stable_state(transaction, state);
-    if (done) done = fill(transaction);
-    return done;
+  return database->update([&](const LmdbTransaction& transaction) -> Result<void> {
+    TRY(put_stable_state(transaction, state));
+    return fill(transaction);
   });
 }
 
@@ -262,8 +259,12 @@ Result<std::optional<WriteAheadFile::Move>> read_write_ahead(const fs::path& dir
 }
 
 Result<void> put_stable_state(const LmdbTransaction& transaction, const codec::StableState& state) {
-  return transaction.bucket(kStable).put(as_bytes(kStateKey),
-                                         codec::encode_stable_state(state).view());
+  const raft::FeatureNote& features = state.notes.features;
+  ANCHOR_ASSERT(features.level >= kv::kLowestLevel);
+  LmdbBucket stable = transaction.bucket(kStable);
+  TRY(stable.put(as_bytes(kFormatVersionKey), to_big_endian(features.level)));
+  TRY(stable.put(as_bytes(kAccessControlKey), to_big_endian(features.access_index.value())));
+  return stable.put(as_bytes(kStateKey), codec::encode_stable_state(state).view());
 }
 
 Result<void> put_contradicted(const LmdbTransaction& transaction, const raft::PersistBatch& batch) {
@@ -273,15 +274,6 @@ Result<void> put_contradicted(const LmdbTransaction& transaction, const raft::Pe
   const Result<bool> erased = stable.erase(as_bytes(kContradictedKey));
   if (!erased) return std::unexpected(erased.error());
   return {};
-}
-
-Result<void> put_features(const LmdbTransaction& transaction, const raft::PersistBatch& batch) {
-  if (!batch.features) return {};
-  LmdbBucket stable = transaction.bucket(kStable);
-  Result<void> done = stable.put(as_bytes(kFormatVersionKey), to_big_endian(batch.features->level));
-  if (!done) return done;
-  return stable.put(as_bytes(kAccessControlKey),
-                    to_big_endian(batch.features->access_index.value()));
 }
 
 Result<void> put_commit_index(const LmdbTransaction& transaction, raft::ClusterId cluster_id,

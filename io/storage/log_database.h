@@ -86,9 +86,10 @@ Result<std::optional<WriteAheadFile::Move>> read_write_ahead(const std::filesyst
                                                              storage::StoredMember& stored,
                                                              CutRecords cut = CutRecords::kRead);
 
+// Also writes the two keys that repeat its feature note. Requires: the note has at least
+// kv::kLowestLevel.
 Result<void> put_stable_state(const LmdbTransaction& transaction, const codec::StableState& state);
 Result<void> put_contradicted(const LmdbTransaction& transaction, const raft::PersistBatch& batch);
-Result<void> put_features(const LmdbTransaction& transaction, const raft::PersistBatch& batch);
 Result<void> put_commit_index(const LmdbTransaction& transaction, raft::ClusterId cluster_id,
                               raft::Index index);
 // Writes the newest member records of the batches, if there are any.

@@ -65,17 +65,11 @@ bool can_be_repeated(const Error& error) {
          error.error_number == ENFILE;
 }
 
-// Creates a member's files. The complete database is renamed into place last: if it exists,
-// everything else does too.
-Result<void> make_member(const DataDirectory& directory, const codec::StableState& initial,
-                         const Lmdb::Body& fill) {
-  ANCHOR_ASSERT(initial.boot == raft::Boot());
-  Result<void> done =
-      directory.write_file_durably(kHardStateFile, storage::new_hard_state_file(initial).view());
-  if (done) done = WriteAheadFile::remove(directory.path());
-  if (done) done = db::write_new_database(directory.path(), initial, fill);
-  if (done) done = db::install_new_database(directory.path());
-  return done;
+// The note's level is also the directory's format, and no format below kLowestLevel is written. The
+// state may still have a lower level, as it has whenever a raise is in the log but not applied.
+raft::FeatureNote in_writable_format(raft::FeatureNote note) {
+  note.level = std::max(note.level, kv::kLowestLevel);
+  return note;
 }
 
 // Stores what a start has found out, together with its new boot.
@@ -83,25 +77,30 @@ Result<void> put_recovered(const LmdbTransaction& transaction,
                            const storage::RecoveredMember& member, const repair::Mends& mends,
                            ObsoleteRecords& obsolete) {
   const codec::StableState stable = storage::stable_state_of(member.raft);
-  const std::uint64_t format = member.raft.features.level;
   Result<void> done = db::replace_records(transaction.bucket(db::kLogs), mends.records);
-  if (done && mends.discarded > raft::Index())
-    done = obsolete.add_damaged(transaction, mends.discarded, format);
-  if (done && member.records_obsolete)
-    done = obsolete.add_all(transaction, member.raft.base.index, format);
-  if (done && member.records_obsolete) done = obsolete.remove_some(transaction, format, {});
+  if (done && mends.discarded > raft::Index()) {
+    obsolete.add(mends.discarded);
+    done = obsolete.remove_some(transaction, {});
+  }
+  if (done && member.records_obsolete) done = obsolete.add_all(transaction, member.raft.base.index);
+  if (done && member.records_obsolete) done = obsolete.remove_some(transaction, {});
   if (done && member.raft.commit_index > raft::Index())
     done = db::put_commit_index(transaction, stable.cluster_id, member.raft.commit_index);
-  // These values have no checksum, and the notes were read in their place.
-  if (done && stable.notes.kept())
-    done = db::put_features(transaction, {.id = {}, .features = stable.notes.features});
   return done ? db::put_stable_state(transaction, stable) : done;
 }
 
-Result<OpenedLogStore> open_new_member(const DataDirectory& directory) {
-  Result<LoadedMember> loaded = load_member(directory.path(), {});
-  if (!loaded) return std::unexpected(loaded.error());
-  return LogStore::count_start(directory, *std::move(loaded));
+// Creates a member's files, and opens them. The complete database is renamed into place last: if it
+// exists, everything else does too.
+Result<OpenedLogStore> make_member(const DataDirectory& directory, codec::StableState initial,
+                                   const raft::FeatureNote& features, const Lmdb::Body& fill) {
+  ANCHOR_ASSERT(initial.boot == raft::Boot());
+  initial.notes.features = in_writable_format(features);
+  TRY(directory.write_file_durably(kHardStateFile, storage::new_hard_state_file(initial).view()));
+  TRY(WriteAheadFile::remove(directory.path()));
+  TRY(db::write_new_database(directory.path(), initial, fill));
+  TRY(db::install_new_database(directory.path()));
+  LoadedMember loaded = TRY(load_member(directory.path(), {}));
+  return LogStore::count_start(directory, std::move(loaded));
 }
 
 }  // namespace
@@ -117,8 +116,7 @@ LogStore::LogStore(std::string directory, Lmdb database, File database_file, Har
       last_index_(recovered.last_index()),
       obsolete_(obsolete),
       cut_(std::max(obsolete.last(), recovered.base.index)),
-      committed_(recovered.commit_index),
-      format_(recovered.features.level) {}
+      committed_(recovered.commit_index) {}
 
 LogStore::~LogStore() {
   if (!broken_ && find_missing().empty()) static_cast<void>(retire_write_ahead_file());
@@ -149,7 +147,9 @@ Result<OpenedLogStore> LogStore::count_start(const DataDirectory& directory, Loa
   if (auto removed = db::remove_new_database(directory.path()); !removed)
     return std::unexpected(removed.error());
 
-  // Counts this start in both copies before other servers learn of it.
+  // Counts this start in both copies before other servers learn of it. The same transaction
+  // converts an older format, whose files are all valid in the newer one.
+  member.raft.features = in_writable_format(member.raft.features);
   const codec::StableState stable = storage::stable_state_of(member.raft);
   ObsoleteRecords obsolete(stable.cluster_id, loaded.discarded_index);
   const Result<void> counted =
@@ -160,7 +160,7 @@ Result<OpenedLogStore> LogStore::count_start(const DataDirectory& directory, Loa
               db::put_changes(transaction, wal::changes_of(move->items), move->note);
           if (done && loaded.skipped_index > loaded.discarded_index) {
             obsolete.add(loaded.skipped_index);
-            done = obsolete.remove_some(transaction, member.raft.features.level, {});
+            done = obsolete.remove_some(transaction, {});
           }
           if (!done) return done;
         }
@@ -192,16 +192,9 @@ Result<OpenedLogStore> LogStore::create(const DataDirectory& directory,
                                         const codec::StableState& initial,
                                         std::span<const raft::Entry> entries,
                                         const raft::FeatureNote& features) {
-  const Result<void> made =
-      make_member(directory, initial, [&](const LmdbTransaction& transaction) -> Result<void> {
-        if (features != raft::FeatureNote()) {
-          Result<void> done = db::put_features(transaction, {.id = {}, .features = features});
-          if (!done) return done;
-        }
-        return db::append_entries(transaction.bucket(db::kLogs), initial.cluster_id, entries);
-      });
-  if (!made) return std::unexpected(made.error());
-  return open_new_member(directory);
+  return make_member(directory, initial, features, [&](const LmdbTransaction& transaction) {
+    return db::append_entries(transaction.bucket(db::kLogs), initial.cluster_id, entries);
+  });
 }
 
 Result<OpenedLogStore> LogStore::create_joiner(const DataDirectory& directory,
@@ -209,16 +202,10 @@ Result<OpenedLogStore> LogStore::create_joiner(const DataDirectory& directory,
                                                const raft::Configuration& members,
                                                const raft::FeatureNote& features) {
   ANCHOR_ASSERT(members.has(initial.self) && initial.hard_state == raft::HardState());
-  const Result<void> made =
-      make_member(directory, initial, [&](const LmdbTransaction& transaction) {
-        if (Result<void> done = db::put_features(transaction, {.id = {}, .features = features});
-            !done)
-          return done;
-        const Bytes record = codec::encode_membership(initial.cluster_id, members);
-        return transaction.bucket(db::kStable).put(as_bytes(db::kMembershipKey), record.view());
-      });
-  if (!made) return std::unexpected(made.error());
-  return open_new_member(directory);
+  return make_member(directory, initial, features, [&](const LmdbTransaction& transaction) {
+    const Bytes record = codec::encode_membership(initial.cluster_id, members);
+    return transaction.bucket(db::kStable).put(as_bytes(db::kMembershipKey), record.view());
+  });
 }
 
 Result<void> LogStore::commit(std::span<const raft::PersistBatch> batches) {
@@ -294,7 +281,7 @@ std::string LogStore::scan_database(LmdbScan& scan) const {
     if (scanned) return {};
     return failure(std::visit([](const auto& each) { return each.message; }, scanned.error()));
   });
-  return viewed || database_is_lost() ? "" : viewed.error().message;
+  return viewed || !has_database() ? "" : viewed.error().message;
 }
 
 Result<void> LogStore::update(const Lmdb::Body& body) {
@@ -344,10 +331,7 @@ Result<void> LogStore::write_ahead_or_not(std::span<const raft::PersistBatch> ba
 Result<void> LogStore::write_to_database(std::span<const raft::PersistBatch> batches,
                                          const std::optional<WriteAheadFile::Move>& move) {
   codec::StableState stable = stable_;
-  for (const raft::PersistBatch& batch : batches) {
-    stable.update(batch);
-    if (batch.features) format_ = batch.features->level;
-  }
+  for (const raft::PersistBatch& batch : batches) stable.update(batch);
   ANCHOR_ASSERT(!storage::more_recent(stable_, stable));
   const Result<void> committed = update([&](const LmdbTransaction& transaction) -> Result<void> {
     if (move) {
@@ -356,13 +340,10 @@ Result<void> LogStore::write_to_database(std::span<const raft::PersistBatch> bat
     for (const raft::PersistBatch& batch : batches) {
       if (Result<void> done = write_batch(transaction, batch); !done) return done;
       if (Result<void> done = db::put_contradicted(transaction, batch); !done) return done;
-      if (Result<void> done = db::put_features(transaction, batch); !done) return done;
     }
     if (Result<void> done = db::put_member_records(transaction, cluster_id_, batches); !done)
       return done;
-    if (Result<void> done = obsolete_.remove_some(transaction, format_, appended_by(batches));
-        !done)
-      return done;
+    TRY(obsolete_.remove_some(transaction, appended_by(batches)));
     if (Result<void> done = put_commit_index(transaction, batches); !done) return done;
     if (stable == stable_) return {};
     return db::put_stable_state(transaction, stable);
@@ -395,7 +376,7 @@ Result<void> LogStore::write_batch(const LmdbTransaction& transaction,
   if (batch.compact_to) obsolete_.add(*batch.compact_to);
   if (batch.resets_log) {
     last_index_ = obsolete_.last();
-    if (Result<void> cut = obsolete_.add_all(transaction, last_index_, format_); !cut) return cut;
+    if (Result<void> cut = obsolete_.add_all(transaction, last_index_); !cut) return cut;
   }
   ANCHOR_ASSERT(last_index_ >= obsolete_.last());
   last_index_ = last_index_after(last_index_, batch.entries);
@@ -414,15 +395,13 @@ Result<void> LogStore::rewrite(std::span<const raft::PersistBatch> batches) {
     if (!last) return break_on_error(std::unexpected(last.error()));
     note = last->note.retired();
   }
-  format_ = whole.features.value().level;
   obsolete_ = ObsoleteRecords(cluster_id_, {});
   cut_ = last_index_ = whole.compact_to.value();
   Result<void> done = db::write_new_database(directory_, stable, [&](const auto& transaction) {
     Result<void> put = db::put_changes(transaction, {}, note);
-    if (put) put = db::put_features(transaction, whole);
     if (put) put = write_batch(transaction, whole);
     if (put) put = db::put_member_records(transaction, cluster_id_, batches);
-    if (put) put = obsolete_.remove_some(transaction, format_, {});
+    if (put) put = obsolete_.remove_some(transaction, {});
     return put ? put_commit_index(transaction, batches) : put;
   });
   if (done) done = use_new_database();
@@ -442,7 +421,8 @@ Result<void> LogStore::use_new_database() {
   database_.close();
   database_file_ = *std::move(file);
   Result<Lmdb> reopened = db::open_database(directory_, kDatabaseFile, Lmdb::Mode::kOpen);
-  if (database_is_lost()) return failure(database_path() + " has vanished", Error::Kind::kMissing);
+  if (database_place().is_lost())
+    return failure(database_path() + " has vanished", Error::Kind::kMissing);
   if (!reopened) return std::unexpected(reopened.error());
   database_ = *std::move(reopened);
   database_bytes_ = database_.used_bytes();
@@ -466,7 +446,7 @@ Result<void> LogStore::put_move(const LmdbTransaction& transaction,
   // Deletes as if the move were full of small records, also if it has only a few.
   constexpr std::size_t kSmallRecords = wal::kLargestFileBytes / 2 / 256;
   return obsolete_.remove_some(
-      transaction, format_, {std::max(changes.records.size(), kSmallRecords), move.items.size()});
+      transaction, {std::max(changes.records.size(), kSmallRecords), move.items.size()});
 }
 
 Result<void> LogStore::store_move(const WriteAheadFile::Move& move) {
@@ -480,8 +460,8 @@ Result<void> LogStore::store_move(const WriteAheadFile::Move& move) {
 // its layout is that of another format. The format number is durable by now, so versions that would
 // ignore or misread the file refuse the directory.
 Result<void> LogStore::fit_write_ahead_file() {
-  if (!kv::level_has(format_, kv::Capability::kWriteAheadFile)) return {};
-  const wal::Layout layout = kv::level_has(format_, kv::Capability::kStampedSectors)
+  const std::uint64_t format = stable_.notes.features.level;
+  const wal::Layout layout = kv::level_has(format, kv::Capability::kStampedSectors)
                                  ? wal::Layout::kStamped
                                  : wal::Layout::kPlain;
   const Result<VolumeBytes> volume = volume_of(directory_);
@@ -564,7 +544,7 @@ Result<void> LogStore::shrink_to(OfferedCopy offered) {
   }
   Shrunk shrunk{RemovedFile::hold(database_path())};
   Result<void> done = use_new_database();
-  const bool keeps_old = !done && database_.is_open() && !database_is_lost();
+  const bool keeps_old = !done && has_database();
   if (done && offered.purges) done = retire_write_ahead_file();
   offered.result.set_value(done ? ShrinkResult(std::move(shrunk)) : std::unexpected(done.error()));
   return keeps_old ? db::remove_new_database(directory_) : done;
@@ -576,12 +556,16 @@ std::string LogStore::database_path() const {
   return directory_ + "/" + std::string(kDatabaseFile);
 }
 
-bool LogStore::database_is_lost() const {
-  return FilePlace(database_file_, database_path()).is_lost();
+FilePlace LogStore::database_place() const {
+  return {database_file_, database_path()};
+}
+
+bool LogStore::has_database() const {
+  return database_.is_open() && !database_place().is_lost();
 }
 
 void LogStore::note_places() {
-  places_ = {FilePlace(database_file_, database_path()), FilePlace(copy_.file())};
+  places_ = {database_place(), FilePlace(copy_.file())};
   if (write_ahead_) places_.emplace_back(write_ahead_->file());
 }
 
@@ -622,8 +606,8 @@ Result<void> LogStore::renew_files() {
   constexpr std::uint64_t kRoom = 2 * wal::kLargestFileBytes;
   if (const auto volume = volume_of(directory_); write_ahead_ && volume && volume->free < kRoom) {
     // An operator may have moved the log back.
-    const bool has_log = postponed_.empty() && database_.is_open() && !database_is_lost() &&
-                         !FilePlace(write_ahead_->file()).is_lost();
+    const bool has_log =
+        postponed_.empty() && has_database() && !FilePlace(write_ahead_->file()).is_lost();
     if (has_log) return {};
     return failure("the log needs " + std::to_string(kRoom) + " bytes of free disk space");
   }
@@ -632,7 +616,7 @@ Result<void> LogStore::renew_files() {
   postponed_.clear();
   // A closed database was being replaced, so the write-ahead file has nothing that it lacks.
   if (database_.is_open()) done = empty_write_ahead_file();
-  if (done && (!database_.is_open() || database_is_lost())) {
+  if (done && !has_database()) {
     done = db::write_whole_copy(directory_, database_file_);
     if (done) done = use_new_database();
   }

@@ -33,7 +33,7 @@ namespace anchor::io {
 struct OpenedLogStore;
 
 // A member's log and hard state on disk: the database raft.db, the file "hardstate" with a
-// second copy of the hard state, and from feature level 3 on the write-ahead file raft.wal. Changes
+// second copy of the hard state, and the write-ahead file raft.wal. Changes
 // are durable when `commit` has returned and no file is missing. Any thread may call it, but only
 // one at a time.
 class LogStore {
@@ -41,7 +41,7 @@ class LogStore {
   // Opens a member's state and counts this start, durably. Returns nullopt if the directory holds
   // no member's state. If the state is damaged or cannot be read, returns an error and leaves the
   // log and the hard state unchanged. Committed entries before the last kLogTailBytes are applied
-  // to the state, and released.
+  // to the state, and released. A format below kv::kLowestLevel is converted to that one.
   static Result<std::optional<OpenedLogStore>> open(const DataDirectory& directory,
                                                     const LogStoreOpening& opening = {});
 
@@ -50,7 +50,8 @@ class LogStore {
 
   // Makes the directory a member's, and opens it. After a crash it is a member's directory
   // completely, or not at all. Requires: it holds no member's state, `initial.boot` is zero, the
-  // entries are contiguous from index 1 and none has a term above the initial one.
+  // entries are contiguous from index 1 and none has a term above the initial one. The format
+  // is the level of `features`, but at least kv::kLowestLevel.
   static Result<OpenedLogStore> create(const DataDirectory& directory,
                                        const codec::StableState& initial,
                                        std::span<const raft::Entry> entries,
@@ -140,7 +141,9 @@ class LogStore {
   Result<void> break_on_error(Result<void> result);
 
   std::string database_path() const;
-  bool database_is_lost() const;
+  FilePlace database_place() const;
+  // Returns whether the database is open, and raft.db is still its file.
+  bool has_database() const;
   void note_places();
   std::string find_missing() const;
   Result<void> renew_files();
@@ -161,14 +164,13 @@ class LogStore {
   std::atomic<raft::Index> committed_;
   std::atomic<std::uint64_t> database_bytes_ = database_.used_bytes();
   std::optional<OfferedCopy> offered_;
-  std::uint64_t format_;
   bool syncs_slowly_ = false;  // then a second sync costs more than writing entries twice
   std::optional<Error> broken_;
   std::vector<FilePlace> places_;  // of the open files
   // Work on the files was skipped or interrupted, because one of them had vanished.
   bool interrupted_ = false;
   std::vector<raft::PersistBatch> postponed_;  // a commit that needs a new database
-  // Null in older formats and on a nearly full disk. Its thread uses `database_` and `obsolete_`,
+  // Null on a nearly full disk. Its thread uses `database_` and `obsolete_`,
   // so drain it before using them.
   std::unique_ptr<WriteAheadFile> write_ahead_;
 };

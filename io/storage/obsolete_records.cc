@@ -2,33 +2,19 @@
 
 #include <utility>
 
-#include "core/kv/types/settings.h"
 #include "core/storage/recovery.h"
 #include "io/storage/log_database.h"
 
 namespace anchor::io {
 
-Result<void> ObsoleteRecords::add_all(const LmdbTransaction& transaction, raft::Index index,
-                                      std::uint64_t format) {
+Result<void> ObsoleteRecords::add_all(const LmdbTransaction& transaction, raft::Index index) {
   add(index);
   // Records after the snapshot were not committed, so they are few.
-  return db::truncate(transaction.bucket(db::kLogs), kv::level_has(format, kv::Capability::kLongLog)
-                                                         ? index.next()
-                                                         : raft::Index());
+  return db::truncate(transaction.bucket(db::kLogs), index.next());
 }
 
-Result<void> ObsoleteRecords::add_damaged(const LmdbTransaction& transaction, raft::Index index,
-                                          std::uint64_t format) {
-  add(index);
-  Result<void> done = remove_some(transaction, format, {});
-  while (done && removed_ != last_ && !kv::level_has(format, kv::Capability::kLongLog))
-    done = remove_some(transaction, format, {});
-  return done;
-}
-
-Result<void> ObsoleteRecords::remove_some(const LmdbTransaction& transaction, std::uint64_t format,
-                                          Appended appended) {
-  if (kv::level_has(format, kv::Capability::kLongLog) && stored_ < last_) {
+Result<void> ObsoleteRecords::remove_some(const LmdbTransaction& transaction, Appended appended) {
+  if (stored_ < last_) {
     const Bytes record = storage::encode_commit_index(cluster_id_, last_);
     Result<void> done =
         transaction.bucket(db::kStable).put(as_bytes(db::kDiscardedKey), record.view());

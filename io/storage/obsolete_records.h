@@ -28,18 +28,11 @@ class ObsoleteRecords {
   // Records up to this index are obsolete.
   raft::Index last() const { return last_; }
   void add(raft::Index last) { last_ = std::max(last_, last); }
-  // Gives up all records, for a snapshot at `index` that they do not lead to. Formats before
-  // kv::Capability::kLongLog allow no gap in the log, so there they are all removed now.
-  Result<void> add_all(const LmdbTransaction& transaction, raft::Index index, std::uint64_t format);
+  // Gives up all records, for a snapshot at `index` that they do not lead to.
+  Result<void> add_all(const LmdbTransaction& transaction, raft::Index index);
 
-  // Gives up the records up to `index`, of which some are damaged. Formats before
-  // kv::Capability::kLongLog could not skip them, so there they are all removed now.
-  Result<void> add_damaged(const LmdbTransaction& transaction, raft::Index index,
-                           std::uint64_t format);
-
-  // Removes a part, and notes which records are obsolete if the format allows that.
-  Result<void> remove_some(const LmdbTransaction& transaction, std::uint64_t format,
-                           Appended appended);
+  // Notes which records are obsolete, and removes a part of them.
+  Result<void> remove_some(const LmdbTransaction& transaction, Appended appended);
 
  private:
   raft::ClusterId cluster_id_;

@@ -12,6 +12,7 @@
 #include "core/storage/snapshot_save.h"
 #include "io/storage/damaged_directory.h"
 #include "sim/world/disk.h"
+#include "tests/core/storage/snapshots.h"
 #include "tests/io/temporary_directory.h"
 
 namespace anchor::io {
@@ -48,7 +49,7 @@ class VirtualDisk final : public AnyDisk {
   }
   void save(const storage::SnapshotMeta& meta) override {
     disk_.snapshots().begin_save(
-        {meta.position, {meta.configuration_index, meta.configuration}, {}});
+        {meta.position, {meta.configuration_index, meta.configuration}, storage::raised()});
     while (disk_.snapshots().busy()) disk_.step_snapshots();
   }
   std::vector<raft::Entry> read(raft::Index first, raft::Index last) override {
@@ -98,7 +99,7 @@ class RealDisk final : public AnyDisk {
     opened_.value().store->commit(std::span(&batch, 1)).value();
   }
   void save(const storage::SnapshotMeta& meta) override {
-    storage::SnapshotSave save(opened_.value().snapshots, meta, {});
+    storage::SnapshotSave save(opened_.value().snapshots, meta, storage::raised());
     while (!save.step().value()) {
     }
     newest_snapshot_ = meta.position;

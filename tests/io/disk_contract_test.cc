@@ -20,7 +20,7 @@ const raft::ClusterId kCluster(77);
 const raft::Peer kSelf{raft::ServerId("n1"), {}};
 const raft::Peer kOther{raft::ServerId("n2"), {}};
 const raft::HardState kVoted{Term(3), kOther};
-const raft::FeatureNote kFeatures{5, Index(4)};
+const raft::FeatureNote kFeatures{kv::kLowestLevel, Index(4)};
 const auto kMembers = std::make_shared<const raft::Configuration>(
     raft::founding_configuration({{kSelf.id, {}, "a:1"}, {kOther.id, {}, "b:1"}}));
 constexpr std::uint64_t kLast = 20;
@@ -46,12 +46,12 @@ storage::SnapshotMeta snapshot_at(std::uint64_t index) {
 // A member with the entries 1 to kLast, of which 15 are committed, and the other member.
 class DiskContract : public testing::TestWithParam<bool> {
  protected:
-  void begin(const raft::FeatureNote& features = kFeatures) {
+  void begin() {
     const codec::StableState own{kCluster, kSelf, {}, {Term(1), {}}};
     const codec::StableState other{kCluster, kOther, {}, {Term(1), {}}};
     if (GetParam()) disk_ = std::make_unique<RealDisk>(own, entries_of(1, 1), other);
     if (!GetParam()) disk_ = std::make_unique<VirtualDisk>(own, entries_of(1, 1), other);
-    disk_->commit({.id = {}, .hard_state = kVoted, .features = features, .members = kMembers});
+    disk_->commit({.id = {}, .hard_state = kVoted, .features = kFeatures, .members = kMembers});
     disk_->commit({.id = {}, .commit_index = Index(15), .entries = entries_of(2, kLast)});
   }
   void SetUp() override { begin(); }
@@ -64,7 +64,7 @@ class DiskContract : public testing::TestWithParam<bool> {
     disk_->commit({.id = {}, .compact_to = Index(index)});
   }
   void give_peer_snapshot(std::uint64_t index) {
-    storage::SnapshotSave save(peer_files_, snapshot_at(index), {});
+    storage::SnapshotSave save(peer_files_, snapshot_at(index), storage::raised());
     while (!peer_.snapshot) peer_.snapshot = save.step().value();
   }
 
@@ -228,19 +228,8 @@ TEST_P(DiskContract, LostDatabaseWaitsForLeaderAndKeepsVoteAndNotes) {
   }
 }
 
-TEST_P(DiskContract, BelowLevel5OnlyHolesAreRepaired) {
-  begin({4});
-  peer_.leads = true;
-  rot_record(17);
-  ASSERT_TRUE(ends_as<repair::Mended>());
-  expect_log_from(1);
-  disk_->rot({Part::kDatabase, Harm::kDeleted}, "");
-  EXPECT_TRUE(ends_as<repair::Refused>());
-}
-
-// The store removes other obsolete records in steps of a few hundred.
-TEST_P(DiskContract, BelowLevel5NoDamagedRecordStaysBehindSnapshot) {
-  begin({4});
+// The store removes obsolete records in steps of a few hundred.
+TEST_P(DiskContract, DamagedRecordThatStaysBehindSnapshotIsSkipped) {
   disk_->commit({.id = {}, .entries = entries_of(kLast + 1, 3000)});
   disk_->rot({Part::kRecord, Harm::kFlipped, 0}, text_of(3000));
   give_peer_snapshot(3010);

@@ -6,13 +6,16 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cstdlib>
 #include <filesystem>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "io/storage/damaged_directory.h"
 #include "io/storage/log_store.h"
 #include "tests/io/temporary_directory.h"
+#include "tests/paths.h"
 
 // Fails each write and sync of the log store's commits in turn, then restarts from the files that
 // this leaves.
@@ -123,18 +126,19 @@ std::vector<raft::PersistBatch> batches() {
            .entries = {entry_of(5, 3, 20000)}}};
 }
 
-// Returns batches that create the write-ahead file, fill one of its halves and truncate the log.
-std::vector<raft::PersistBatch> level_3_batches() {
+// Returns batches that convert the write-ahead file, fill one of its halves and truncate the log.
+std::vector<raft::PersistBatch> converting_batches() {
   constexpr std::size_t kLarge = wal::kLargestFileBytes / 4;
-  return {{.id = {}, .entries = {entry_of(1, 1, 10)}, .features = raft::FeatureNote{3}},
-          {.id = {}, .entries = {entry_of(2, 1, kLarge), entry_of(3, 1, 10)}},
-          {.id = {}, .commit_index = raft::Index(3), .entries = {entry_of(4, 1, kLarge)}},
-          {.id = {}, .entries = {entry_of(5, 1, 9000)}},
-          {.id = {},
-           .hard_state = raft::HardState{raft::Term(2), kSelf},
-           .truncate_from = raft::Index(4),
-           .entries = {entry_of(4, 2, 7)}},
-          {.id = {}, .entries = {entry_of(5, 2, 100)}}};
+  return {
+      {.id = {}, .entries = {entry_of(1, 1, 10)}, .features = raft::FeatureNote{kv::kFeatureLevel}},
+      {.id = {}, .entries = {entry_of(2, 1, kLarge), entry_of(3, 1, 10)}},
+      {.id = {}, .commit_index = raft::Index(3), .entries = {entry_of(4, 1, kLarge)}},
+      {.id = {}, .entries = {entry_of(5, 1, 9000)}},
+      {.id = {},
+       .hard_state = raft::HardState{raft::Term(2), kSelf},
+       .truncate_from = raft::Index(4),
+       .entries = {entry_of(4, 2, 7)}},
+      {.id = {}, .entries = {entry_of(5, 2, 100)}}};
 }
 
 struct State {
@@ -233,15 +237,13 @@ class FailedWrite : public testing::Test {
     return tried.at;
   }
 
-  // Raises the level, commits 100 entries one by one, and saves the files as a kill leaves them.
-  // Returns the number of syncs for the entries.
-  int commit_entries_at(std::uint64_t level) {
+  // Commits 100 entries one by one, and saves the files as a kill leaves them. Returns the number
+  // of syncs for the entries.
+  int commit_entries() {
     const OpenedLogStore opened = open().value();
-    raft::PersistBatch batch{.id = {}, .features = raft::FeatureNote{level}};
-    EXPECT_TRUE(opened.store->commit(std::span(&batch, 1)));
     syncs = 0;
     for (std::uint64_t index = 1; index <= 100; ++index) {
-      batch = {
+      const raft::PersistBatch batch{
           .id = {}, .commit_index = raft::Index(index - 1), .entries = {entry_of(index, 1, 9)}};
       EXPECT_TRUE(opened.store->commit(std::span(&batch, 1)));
       after_.apply(batch);
@@ -274,11 +276,11 @@ TEST_F(FailedWrite, LosesNothingDuringMigrationMoveAndStop) {
   save_files();
   for (const Fault& tried : {Fault{.written = kNothing, .others_fail = true},
                              Fault{.written = kHalf, .others_fail = true}, Fault{.written = kAll}})
-    EXPECT_GE(fail_each_write(tried, level_3_batches()), 25);
+    EXPECT_GE(fail_each_write(tried, converting_batches()), 25);
 }
 
 TEST_F(FailedWrite, LosesNothingDuringReplay) {
-  commit_entries_at(3);
+  commit_entries();
   bool failed = true;
   for (int at = 0; failed; ++at) {
     restore_files();
@@ -292,18 +294,13 @@ TEST_F(FailedWrite, LosesNothingDuringReplay) {
 
 using SyncsPerCommit = FailedWrite;
 
-TEST_F(SyncsPerCommit, TwoAtLevel2) {
-  EXPECT_EQ(commit_entries_at(2), 200);
-  EXPECT_FALSE(std::filesystem::exists(temporary_.path_of("saved/raft.wal")));
-}
-
-TEST_F(SyncsPerCommit, OneAtLevel3) {
-  EXPECT_EQ(commit_entries_at(3), 100);
+TEST_F(SyncsPerCommit, One) {
+  EXPECT_EQ(commit_entries(), 100);
 }
 
 TEST_F(SyncsPerCommit, OneWithoutDirectWrites) {
   refuses_direct_writes = true;
-  EXPECT_EQ(commit_entries_at(3), 100);
+  EXPECT_EQ(commit_entries(), 100);
   restore_files();
   expect_nothing_lost();
 }
@@ -318,6 +315,59 @@ TEST_F(FailedWrite, LosesNothingDuringStart) {
     fault.reset();
     const auto opened = open();
     ASSERT_TRUE(opened) << "write " << at << ": " << opened.error().message;
+  }
+}
+
+// Returns the directory of the first release with this format.
+DataDirectory unpack_sample(const TemporaryDirectory& into, std::uint64_t format) {
+  const std::string archive =
+      source_path("tests/data_formats/" + std::to_string(format) + ".tar.gz");
+  const std::string unpack = "tar --extract --gzip --no-same-owner --file '" + archive +
+                             "' --directory '" + into.path() + "' data";
+  EXPECT_EQ(std::system(unpack.c_str()), 0);
+  return DataDirectory::open(into.path_of("data")).value();
+}
+
+// Expects that a start finds the same data as `old`, in the lowest format that is written.
+void expect_converted(const DataDirectory& directory, const storage::RecoveredMember& old) {
+  const auto opened = LogStore::open(directory);
+  ASSERT_TRUE(opened) << opened.error().message;
+  const raft::Recovered& found = opened->value().recovered;
+  EXPECT_EQ(found.features, (raft::FeatureNote{kv::kLowestLevel, old.raft.features.access_index}));
+  EXPECT_EQ(found.hard_state, old.raft.hard_state);
+  EXPECT_EQ(found.last_index(), old.raft.last_index());
+  EXPECT_EQ(opened->value().state.digest(), old.store.digest());
+  const codec::DatabaseNotes notes = HardStateCopy::read(directory.path()).value().state.notes;
+  EXPECT_EQ(notes, (codec::DatabaseNotes{found.features, false, old.raft.configuration()}));
+}
+
+TEST_F(FailedWrite, LosesNothingDuringConversionOfOlderFormat) {
+  for (std::uint64_t format = 1; format < kv::kLowestLevel; ++format) {
+    bool failed = true;
+    for (int at = 0; failed; ++at) {
+      SCOPED_TRACE(testing::Message() << "format " << format << ", write " << at);
+      const TemporaryDirectory temporary;
+      const DataDirectory directory = unpack_sample(temporary, format);
+      const LoadedMember old = load_member(directory.path(), {}).value();
+      ASSERT_EQ(old.recovered.raft.features.level, format);
+      fault = Fault{.at = at, .written = Fault::Written::kAll, .others_fail = true};
+      seen = 0;
+      failed = !LogStore::open(directory);
+      fault.reset();
+      ASSERT_NO_FATAL_FAILURE(expect_converted(directory, old.recovered));
+    }
+  }
+}
+
+// Before format 5, only the database knows the members and the note on access control.
+TEST(OlderFormat, NotesOutliveDatabaseOnlyAfterConversion) {
+  for (const bool converts : {false, true}) {
+    const TemporaryDirectory temporary;
+    const DataDirectory directory = unpack_sample(temporary, 4);
+    ASSERT_TRUE(!converts || LogStore::open(directory));
+    std::filesystem::remove(directory.path_of("raft.db"));
+    const auto damaged = DamagedDirectory::open(directory.path(), {}).value();
+    EXPECT_EQ(damaged->repair().damage().state.notes.kept(), converts);
   }
 }
 

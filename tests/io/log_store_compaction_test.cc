@@ -11,6 +11,7 @@
 #include "core/raft/types/configuration.h"
 #include "core/storage/snapshot_save.h"
 #include "io/storage/log_store.h"
+#include "tests/core/storage/snapshots.h"
 #include "tests/io/small_disk.h"
 #include "tests/io/temporary_directory.h"
 
@@ -80,7 +81,6 @@ class Member {
   std::vector<raft::Entry> read(std::uint64_t first, std::uint64_t last) const {
     return opened_->store->read_entries(raft::Index(first), raft::Index(last));
   }
-  bool raise_to_level_3() { return commit({.id = {}, .features = raft::FeatureNote{3}}); }
   // Saves a snapshot as the snapshot worker does. Afterwards the log may be compacted up to it.
   void save_snapshot(raft::LogPosition position) {
     auto files = *SnapshotFiles::open(directory_.path());
@@ -90,7 +90,7 @@ class Member {
                                 .configuration_index = raft::Index(1),
                                 .configuration = std::make_shared<const raft::Configuration>(
                                     raft::founding_configuration({{kSelf.id, {}, "a:1", "a:2"}}))},
-                               {});
+                               storage::raised());
     for (auto saved = save.step(); !saved.value(); saved = save.step()) {
     }
   }
@@ -158,10 +158,7 @@ TEST(LogStoreCompaction, RemovesWholeOldLogWhenSnapshotReplacesIt) {
 TEST(LogStoreCompaction, LongLogIsRemovedInStepsWhenSnapshotReplacesIt) {
   Member member;
   ASSERT_TRUE(
-      member.commit({.id = {},
-                     .hard_state = term_of(5),
-                     .entries = entries_of(1, 3000, 5),
-                     .features = raft::FeatureNote{kv::level_of(kv::Capability::kLongLog)}}));
+      member.commit({.id = {}, .hard_state = term_of(5), .entries = entries_of(1, 3000, 5)}));
   member.save_snapshot(position(4000, 6));
   ASSERT_TRUE(member.commit({.id = {},
                              .hard_state = term_of(6),
@@ -191,7 +188,7 @@ TEST(LogStoreCompaction, NoticesLossOfSnapshotThatReplacedLogAtStart) {
       {"a repair", 7, {.mends = repair::Mends{.discarded = raft::Index(7)}}},
       {"a log that ends before the snapshot", 5, {}},
       {"no log", 0, {}}};
-  for (std::uint64_t level = 1; level <= kv::kFeatureLevel; ++level) {
+  for (std::uint64_t level = kv::kLowestLevel; level <= kv::kFeatureLevel; ++level) {
     for (const Case& each : cases) {
       Member member;
       ASSERT_TRUE(member.commit({.id = {},
@@ -221,8 +218,6 @@ TEST(LogStoreCompaction, StartsWithoutSnapshotThatLogCovers) {
 // Batches of every size, so that some go to the write-ahead file and some past it.
 TEST(LogStoreCompaction, ReadsEveryEntryBeforeTail) {
   Member member;
-  ASSERT_TRUE(member.commit(
-      {.id = {}, .features = raft::FeatureNote{kv::level_of(kv::Capability::kLongLog)}}));
   const raft::Command large{Bytes::copy_of(std::string(20'000, 'v'))};
   const std::uint64_t tail = (kLogTailBytes / large.payload.size()) + 1;
   std::vector<raft::Entry> all;
@@ -252,6 +247,7 @@ TEST(LogStoreCompaction, RemovesObsoleteRecordsFasterThanNewOnesArrive) {
   member.restart();
   EXPECT_EQ(member.recovered().base, position(5000, 1));
   EXPECT_EQ(member.recovered().entries, entries_of(5001, 9000, 1));
+  EXPECT_TRUE(member.read(4999, 4999).empty());
 }
 
 // The state that the log must hold. It may also hold older entries.
@@ -300,7 +296,8 @@ TEST(LogStoreCompaction, MatchesModelAfterRandomBatchesAndRestarts) {
   EXPECT_TRUE(rc::check([] {
     Member member;
     Model model;
-    if (*rc::gen::arbitrary<bool>()) RC_ASSERT(member.raise_to_level_3());
+    if (*rc::gen::arbitrary<bool>())
+      RC_ASSERT(member.commit({.id = {}, .features = raft::FeatureNote{kv::kFeatureLevel}}));
     for (int commits = *rc::gen::inRange(1, 12); commits > 0; --commits) {
       RC_ASSERT(member.commit(any_batch(member, model)));
       if (commits != 1 && *rc::gen::inRange(0, 3) != 0) continue;
@@ -343,7 +340,6 @@ TEST(LogStoreCompaction, ShrinksFileAndKeepsItsContents) {
 
 TEST(LogStoreWriteAhead, KeepsCommitIndexAndMemberRecords) {
   Member member;
-  ASSERT_TRUE(member.raise_to_level_3());
   std::vector<raft::MemberRecord> records(1);
   records[0].peer = kSelf;
   ASSERT_TRUE(member.commit({.id = {},
@@ -361,7 +357,6 @@ TEST(LogStoreWriteAhead, KeepsCommitIndexAndMemberRecords) {
 
 TEST(LogStoreWriteAhead, MovesRemoveObsoleteRecords) {
   Member member;
-  ASSERT_TRUE(member.raise_to_level_3());
   for (std::uint64_t last = 0; last < 60'000; last += 2000) {
     ASSERT_TRUE(member.commit({.id = {},
                                .compact_to = raft::Index(last),
@@ -370,6 +365,7 @@ TEST(LogStoreWriteAhead, MovesRemoveObsoleteRecords) {
   member.save_snapshot(position(58'000, 1));
   member.restart();
   EXPECT_EQ(member.recovered().entries, entries_of(58'001, 60'000, 1));
+  EXPECT_TRUE(member.read(57'999, 57'999).empty());
 }
 
 TEST(LogStoreWriteAhead, FileFollowsFreeSpace) {
@@ -377,7 +373,6 @@ TEST(LogStoreWriteAhead, FileFollowsFreeSpace) {
   SmallDisk disk(temporary.path_of("disk"), "1m");
   if (!disk.mounted()) GTEST_SKIP() << "a file system cannot be mounted here";
   Member member(temporary.path_of("disk"));
-  ASSERT_TRUE(member.raise_to_level_3());
   const std::string path = member.path_of("raft.wal");
   std::uint64_t last = 0;
   for (const auto& [size, kib] :
@@ -396,7 +391,6 @@ TEST(LogStoreWriteAhead, FileFollowsFreeSpace) {
 TEST(LogStoreWriteAhead, DamagedLastCommitIsRefusedFromLevel8On) {
   for (const std::uint64_t level : {7, 8}) {
     Member member;
-    ASSERT_TRUE(member.raise_to_level_3());
     ASSERT_TRUE(member.commit({.id = {}, .entries = entries_of(1, 2, 1)}));
     ASSERT_TRUE(member.commit({.id = {}, .features = raft::FeatureNote{level}}));
     ASSERT_TRUE(member.commit({.id = {}, .entries = {entry_of(3, 1)}}));
@@ -435,7 +429,7 @@ TEST(LogStoreWriteAhead, StartSkipsRecordsThatItsCutHasMadeObsolete) {
 }
 
 TEST(LogStoreCopy, HasAllThatWasCommittedMeanwhile) {
-  for (std::uint64_t level = 1; level <= kv::kFeatureLevel; ++level) {
+  for (std::uint64_t level = kv::kLowestLevel; level <= kv::kFeatureLevel; ++level) {
     Member member;
     fill_and_cut(member, level);
     const std::uint64_t before = member.store().database_bytes();

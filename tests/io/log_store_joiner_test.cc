@@ -58,6 +58,7 @@ TEST_F(JoinerStore, StartsWithMembersAndEmptyLog) {
   EXPECT_EQ(recovered.self, kJoiner);
   EXPECT_EQ(recovered.cluster_id, kCluster);
   EXPECT_EQ(recovered.boot, raft::Boot(2));
+  EXPECT_EQ(recovered.features.level, kv::kLowestLevel);
   EXPECT_EQ(recovered.hard_state, raft::HardState());
   EXPECT_EQ(recovered.base, raft::LogPosition());
   EXPECT_TRUE(recovered.entries.empty());
@@ -94,7 +95,7 @@ TEST_F(JoinerStore, FindsNoMemberAfterInterruptedCreation) {
   EXPECT_TRUE(create());
 }
 
-TEST_F(JoinerStore, RefusesDamagedListOfMembers) {
+TEST_F(JoinerStore, HardStateReplacesDamagedListOfMembers) {
   ASSERT_TRUE(create());
   std::fstream file(path_of("raft.db"), std::ios::in | std::ios::out | std::ios::binary);
   const std::string contents{std::istreambuf_iterator<char>(file), {}};
@@ -106,9 +107,8 @@ TEST_F(JoinerStore, RefusesDamagedListOfMembers) {
   }
   file.close();
   const auto opened = open();
-  ASSERT_FALSE(opened);
-  EXPECT_NE(opened.error().message.find("the list of members is damaged"), std::string::npos)
-      << opened.error().message;
+  ASSERT_TRUE(opened && *opened);
+  EXPECT_EQ(*(*opened)->recovered.base_configuration, members());
 }
 
 }  // namespace
