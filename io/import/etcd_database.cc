@@ -148,7 +148,7 @@ Result<void> read_anchor_part(const Bolt& database, EtcdOrigin origin, EtcdState
   if (own->empty()) return {};
   storage::SnapshotReader reader;
   std::uint64_t level = kv::kFeatureLevel;
-  while (level > kv::kLastPlainLevel && !own->contains(anchor_state_key(level))) --level;
+  while (level >= kv::kLowestLevel && !own->contains(anchor_state_key(level))) --level;
   const auto stored = own->find(anchor_state_key(level));
   if (stored == own->end()) return failure("anchor's part lacks the settings and users");
   const Result<void> taken = reader.take(as_bytes(stored->second));

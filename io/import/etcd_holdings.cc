@@ -208,13 +208,13 @@ Result<EtcdMemberData> read_etcd_member(const std::filesystem::path& folder) {
       *database, keys, log.is_restored() ? EtcdOrigin::kRestoredDirectory : EtcdOrigin::kDirectory);
   if (!read) return error_at(path, read.error());
   if (!keys.access()) return error_at(path, keys.access().error());
-  // Every member tries this, so that a failure comes before the first mark.
-  const auto store = keys.to_store({.feature_level = kv::kFeatureLevel});
+  // Every member tries this, so that a failure comes before the first mark. The digest covers the
+  // settings, so all versions must use the same ones.
+  constexpr kv::Settings kComparedSettings{.feature_level = 6};
+  const auto store = keys.to_store_with_exactly(kComparedSettings);
   if (!store) return error_at(path, store.error());
   // Each voter trains its own dictionary, or none. All then get the source's.
-  // The digest covers the level, so all versions must use the same one.
-  if (log.is_restored())
-    holdings->restored_digest = store->lowered_to(kFirstTakeoverLevel).digest_before_compression();
+  if (log.is_restored()) holdings->restored_digest = store->digest_before_compression();
   holdings->size = {store->size_bytes(), store->stored_bytes()};
   return EtcdMemberData{*std::move(file), *std::move(holdings), std::move(keys)};
 }

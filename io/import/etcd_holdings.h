@@ -11,9 +11,6 @@
 // Finds out what a stopped member of etcd holds. Changes nothing.
 namespace anchor::io {
 
-// The feature level of version 0.4.0, the first that takes over from etcd.
-inline constexpr std::uint64_t kFirstTakeoverLevel = 6;
-
 // Returns zero if the database has none.
 Result<std::uint64_t> consistent_index_of(const Bolt& database);
 

@@ -10,15 +10,6 @@
 #include "io/text/json_bytes.h"
 
 namespace anchor::io {
-namespace {
-
-// Returns the level that the users and leases of such a cluster need. Later levels have added
-// nothing to them.
-std::uint64_t level_of_records(const kv::Settings& settings) {
-  return std::min(settings.feature_level, kv::level_of(kv::Capability::kEtcdRules));
-}
-
-}  // namespace
 
 Result<void> KeySet::add(std::string_view key, std::string_view value,
                          const kv::Item::Fields& fields) {
@@ -44,9 +35,7 @@ Result<void> KeySet::add(std::string_view key, std::string_view value,
 }
 
 bool KeySet::may_compress() const {
-  return allows_compression_ && origin_ &&
-         kv::level_has(std::min(level_, origin_->settings.feature_level),
-                       kv::Capability::kCompression);
+  return allows_compression_ && origin_ && origin_->settings.has(kv::Capability::kCompression);
 }
 
 void KeySet::begin_compression(const std::map<std::string_view, std::string_view>& samples) {
@@ -88,22 +77,16 @@ kv::LeaseId KeySet::lease(std::uint64_t source_id, std::uint64_t ttl_ms) {
 
 kv::LeaseId KeySet::etcd_lease(std::int64_t etcd_id, std::uint64_t ttl_ms) {
   const kv::LeaseId id = kv::lease_of_etcd_id(etcd_id);
-  if (!kv::level_has(level_, kv::Capability::kExtendedCommands) || id == kv::LeaseId() ||
-      leases_.find(id)) {
-    note(
-        "a lease got a new id, so its holder cannot renew it: its id is taken, or the feature "
-        "level is below 4");
+  if (id == kv::LeaseId() || leases_.find(id)) {
+    note("a lease got a new id, so its holder cannot renew it: its id is taken");
     return lease(static_cast<std::uint64_t>(etcd_id), ttl_ms);
   }
-  const bool knows_holders = kv::level_has(level_, kv::Capability::kEtcdUsers);
-  leases_.grant_with_id(id, limited_ttl(ttl_ms), knows_holders ? kv::kUnknownHolder : UserId());
+  leases_.grant_with_id(id, limited_ttl(ttl_ms), kv::kUnknownHolder);
   return id;
 }
 
 bool KeySet::take_leases(kv::Leases leases) {
-  if (leases_.size() > 0 || without_users_ || !origin_ ||
-      level_ < level_of_records(origin_->settings))
-    return false;
+  if (leases_.size() > 0 || without_users_ || !origin_) return false;
   leases_ = std::move(leases);
   return true;
 }
@@ -148,19 +131,21 @@ std::vector<std::string> KeySet::notes() const {
   return texts;
 }
 
-Result<void> KeySet::check_access(const kv::Settings& settings) const {
+Result<void> KeySet::check_access() const {
   if (!access_) return std::unexpected(access_.error());
   if (access_->version() == 0) return {};
-  const std::uint64_t level =
-      origin_ ? level_of_records(origin_->settings) : kv::level_of(kv::Capability::kEtcdUsers);
-  if (settings.feature_level < level)
-    return failure("the users and roles need feature level " + std::to_string(level));
   if (renaming_.strip.empty() && renaming_.prefix.empty()) return {};
   return failure("the roles name keys that --strip or --prefix would rename");
 }
 
-Result<kv::Store> KeySet::to_store(const kv::Settings& settings) const {
-  if (const auto fits = check_access(settings); !fits) {
+Result<kv::Store> KeySet::to_store(kv::Settings settings) const {
+  const auto is_older = [](const kv::Settings& of) { return of.feature_level < kv::kLowestLevel; };
+  if (origin_ && is_older(origin_->settings) && !is_older(settings)) settings.compression = 0;
+  return to_store_with_exactly(settings);
+}
+
+Result<kv::Store> KeySet::to_store_with_exactly(const kv::Settings& settings) const {
+  if (const auto fits = check_access(); !fits) {
     return failure(fits.error().message +
                    ". Correct that, or use --without-users for a cluster that is open to everyone");
   }
@@ -181,11 +166,6 @@ Result<kv::Store> KeySet::to_store(const kv::Settings& settings) const {
   }
   for (auto at = keys_.begin(); at.valid(); at.next()) {
     unused.erase(at.item()->lease());
-    if (!settings.has(kv::Capability::kExtendedCommands) &&
-        at.item()->value_size() > kv::kValueBytes) {
-      return failure("the value of " + in_quotes(at.item()->key()) +
-                     " is larger than 1 MiB, which needs feature level 4");
-    }
     if (const auto added = restorer.add(at.item()); !added)
       return error_at(in_quotes(at.item()->key()), added.error());
   }

@@ -39,9 +39,7 @@ class KeySet {
     std::optional<std::string> retired_dictionary{};
   };
 
-  // `level` is the feature level of the cluster that gets the keys.
-  explicit KeySet(Renaming renaming, std::uint64_t level = kv::kFeatureLevel)
-      : renaming_(std::move(renaming)), level_(level) {}
+  explicit KeySet(Renaming renaming) : renaming_(std::move(renaming)) {}
 
   // Adds a key, or replaces it. Returns an error if anchor cannot store it.
   Result<void> add(std::string_view key, std::string_view value,
@@ -94,16 +92,19 @@ class KeySet {
   std::optional<std::string> note_on_compact() const;
   static constexpr const char* kCompactAdvice =
       "give it to those that compact, such as Kubernetes: see 'anchorctl role set --help'";
-  // Returns the state of a new cluster with these keys, leases and users.
-  Result<kv::Store> to_store(const kv::Settings& settings = {}) const;
+  // Returns the state of a new cluster with these keys, leases and users. If that raises the
+  // origin's level from below kv::kLowestLevel, compression is off, as after
+  // kv::raise_to_lowest_level(). Requires: the level is the origin's, or at least kv::kLowestLevel.
+  Result<kv::Store> to_store(kv::Settings settings = {.feature_level = kv::kFeatureLevel}) const;
+  // Does the same, but changes no setting.
+  Result<kv::Store> to_store_with_exactly(const kv::Settings& settings) const;
 
  private:
   Result<void> restore_compression(kv::Store::Restorer& restorer) const;
   Duration limited_ttl(std::uint64_t ttl_ms);
-  Result<void> check_access(const kv::Settings& settings) const;
+  Result<void> check_access() const;
 
   Renaming renaming_;
-  std::uint64_t level_;
   bool has_database_ = false;
   bool without_users_ = false;
   bool allows_compression_ = false;

@@ -33,19 +33,13 @@ HistoryBudget HistoryBudget::measure(const std::string& directory,
           std::move(chosen)};
 }
 
-std::vector<kv::SettingValue> HistoryBudget::first_settings(std::uint64_t feature_level) const {
+std::vector<kv::SettingValue> HistoryBudget::first_settings() const {
   std::vector<kv::SettingValue> values = chosen_;
-  // One setting that this level lacks would make the whole command invalid.
-  std::erase_if(values, [known = kv::settings_at(feature_level)](const kv::SettingValue& value) {
-    return std::ranges::find(known, value.name, &kv::Setting::name) == known.end();
-  });
-  if (!kv::level_has(feature_level, kv::Capability::kUndoHistory)) return values;
   const auto chosen_or = [&](const char* name, std::uint64_t value) {
     const auto found = std::ranges::find(values, name, &kv::SettingValue::name);
     return found != values.end() ? found->value : values.emplace_back(name, value).value;
   };
-  if (kv::level_has(feature_level, kv::Capability::kQuotaFromMemory))
-    chosen_or("quota_bytes", quota_bytes_);
+  chosen_or("quota_bytes", quota_bytes_);
   const std::uint64_t bytes = chosen_or("history_bytes", bytes_);
   // Both limits grow by the same factor.
   const kv::Settings usual;

@@ -17,11 +17,8 @@ class HistoryBudget {
   // Uses this process's memory, and the volume of the directory.
   static HistoryBudget measure(const std::string& directory, std::vector<kv::SettingValue> chosen);
 
-  // Returns the chosen settings that this level has, and limits of the history where none were
-  // chosen. Without kv::Capability::kUndoHistory the default limits stay: a long history makes
-  // snapshots large at those levels. With kv::Capability::kQuotaFromMemory, the quota follows from
-  // the memory too.
-  std::vector<kv::SettingValue> first_settings(std::uint64_t feature_level) const;
+  // Returns the chosen settings, and a quota and limits of the history where none were chosen.
+  std::vector<kv::SettingValue> first_settings() const;
   // Returns by how many bytes the log may grow further while a large snapshot is deferred.
   std::uint64_t spare_log_bytes() const { return bytes_ - kv::Settings().history_bytes; }
 

@@ -62,8 +62,8 @@ std::uint64_t long_log_bytes(const std::string& directory) {
 
 }  // namespace
 
-ReplicaOptions fitting_replica_options(const Options& options, std::uint64_t feature_level,
-                                       const io::MemoryBudget& memory, Log& log) {
+ReplicaOptions fitting_replica_options(const Options& options, const io::MemoryBudget& memory,
+                                       Log& log) {
   const LogSizes sizes = fitting_log_sizes(options, log);
   const auto history = io::HistoryBudget::measure(options.dir, options.first_settings);
   ReplicaOptions replica{.raft = {.election_timeout = options.election_timeout,
@@ -82,7 +82,7 @@ ReplicaOptions fitting_replica_options(const Options& options, std::uint64_t fea
                          .two_states_bytes = memory.state_bytes(),
                          .dropped_history_bytes = kDroppedHistoryBytes,
                          .digest_interval = options.digest_interval,
-                         .first_settings = history.first_settings(feature_level)};
+                         .first_settings = history.first_settings()};
   replica.waiting_bytes = memory.queue_bytes(replica.waiting_bytes);
   replica.raft.uncommitted_bytes = memory.queue_bytes(replica.raft.uncommitted_bytes);
   replica.raft.snapshot_window_bytes = memory.queue_bytes(replica.raft.snapshot_window_bytes);

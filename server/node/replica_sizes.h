@@ -9,10 +9,10 @@
 
 namespace anchor::server {
 
-// Returns the options of a replica at this feature level. The sizes of its log, its queues and a
+// Returns the options of a replica. The sizes of its log, its queues and a
 // new cluster's data are fitted to the memory and to the volume of the data directory.
-ReplicaOptions fitting_replica_options(const Options& options, std::uint64_t feature_level,
-                                       const io::MemoryBudget& memory, Log& log);
+ReplicaOptions fitting_replica_options(const Options& options, const io::MemoryBudget& memory,
+                                       Log& log);
 
 // Returns roughly how large the state in a data directory is, without reading it.
 std::uint64_t stored_state_bytes(const std::string& directory);

@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <utility>
 
 #include "io/system/control_groups.h"
 #include "tests/io/temporary_directory.h"
@@ -14,17 +15,20 @@ namespace {
 constexpr std::uint64_t kMiB = 1 << 20;
 constexpr std::uint64_t kPlenty = std::uint64_t{1} << 40;
 
-kv::Settings settings_of(const HistoryBudget& budget,
-                         std::uint64_t level = kv::level_of(kv::Capability::kUndoHistory)) {
-  kv::Settings settings;
-  EXPECT_TRUE(kv::change(settings, budget.first_settings(level)));
+kv::Settings settings_of(const HistoryBudget& budget) {
+  kv::Settings settings{.feature_level = kv::kLowestLevel};
+  EXPECT_TRUE(kv::change(settings, budget.first_settings()));
   return settings;
 }
 
+// The limits of the history, in revisions and bytes.
+using Limits = std::pair<std::uint64_t, std::uint64_t>;
+Limits limits_of(const kv::Settings& settings) {
+  return {settings.history_revisions, settings.history_bytes};
+}
+
 TEST(HistoryBudget, KeepsTenMinutesOnLargeMachine) {
-  const HistoryBudget budget(kPlenty, kPlenty, {});
-  EXPECT_EQ(settings_of(budget), (kv::Settings{600'000, 1024 * kMiB}));
-  EXPECT_EQ(settings_of(budget, kv::level_of(kv::Capability::kUndoHistory) - 1), kv::Settings());
+  EXPECT_EQ(limits_of(settings_of({kPlenty, kPlenty, {}})), Limits(600'000, 1024 * kMiB));
 }
 
 TEST(HistoryBudget, ShrinksWithMemoryDiskAndQuota) {
@@ -35,34 +39,21 @@ TEST(HistoryBudget, ShrinksWithMemoryDiskAndQuota) {
     EXPECT_EQ(settings_of(budget).history_revisions, 200'000U);
   }
   const HistoryBudget tiny(256 * kMiB, 0, {});
-  EXPECT_EQ(settings_of(tiny), kv::Settings());
+  EXPECT_EQ(limits_of(settings_of(tiny)), limits_of({}));
   EXPECT_EQ(tiny.spare_log_bytes(), 0U);
 }
 
 TEST(HistoryBudget, QuotaFollowsFromMemoryUnlessChosen) {
-  const auto quota = [](std::vector<kv::SettingValue> chosen, std::uint64_t level) {
-    return settings_of(HistoryBudget(65'536 * kMiB, kPlenty, std::move(chosen)), level).quota_bytes;
-  };
-  EXPECT_EQ(quota({}, kv::level_of(kv::Capability::kQuotaFromMemory)), 32'768 * kMiB);
-  EXPECT_EQ(quota({{"quota_bytes", kMiB}}, kv::level_of(kv::Capability::kQuotaFromMemory)), kMiB);
-  EXPECT_EQ(quota({}, kv::level_of(kv::Capability::kQuotaFromMemory) - 1),
-            kv::Settings().quota_bytes);
+  EXPECT_EQ(settings_of({65'536 * kMiB, kPlenty, {}}).quota_bytes, 32'768 * kMiB);
+  EXPECT_EQ(settings_of({65'536 * kMiB, kPlenty, {{"quota_bytes", kMiB}}}).quota_bytes, kMiB);
 }
 
-TEST(HistoryBudget, LeavesOutSettingsOfHigherLevels) {
-  const HistoryBudget budget(kPlenty, kPlenty, {{"compression", 0}, {"quota_bytes", 512 * kMiB}});
-  const std::uint64_t level = kv::level_of(kv::Capability::kCompression);
-  EXPECT_EQ(settings_of(budget, level - 1).history_bytes, 128 * kMiB);
-  kv::Settings settings{.feature_level = level};
-  EXPECT_TRUE(kv::change(settings, budget.first_settings(level)));
-  EXPECT_FALSE(settings.compresses());
-}
-
-TEST(HistoryBudget, ChosenLimitsWin) {
-  EXPECT_EQ(settings_of({0, 0, {{"history_bytes", 2048 * kMiB}}}),
-            (kv::Settings{600'000, 2048 * kMiB}));
-  EXPECT_EQ(settings_of({kPlenty, kPlenty, {{"history_revisions", 5}}}),
-            (kv::Settings{5, 1024 * kMiB}));
+TEST(HistoryBudget, ChosenSettingsWin) {
+  EXPECT_EQ(limits_of(settings_of({256 * kMiB, 0, {{"history_bytes", 2048 * kMiB}}})),
+            Limits(600'000, 2048 * kMiB));
+  EXPECT_EQ(limits_of(settings_of({kPlenty, kPlenty, {{"history_revisions", 5}}})),
+            Limits(5, 1024 * kMiB));
+  EXPECT_FALSE(settings_of({kPlenty, kPlenty, {{"compression", 0}}}).compresses());
 }
 
 TEST(UsableMemory, IsLowestLimitOfControlGroups) {
