@@ -1,15 +1,24 @@
 #include "tests/crash/crash_scenario.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
+#include <array>
 #include <csignal>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <functional>
+#include <iomanip>
+#include <nlohmann/json.hpp>
+#include <span>
 
+#include "core/base/assert.h"
 #include "tests/cluster/harness/saved_state.h"
 #include "tests/cluster/harness/test_cluster.h"
 #include "tests/crash/crash_clients.h"
 #include "tests/crash/recording.h"
+#include "tests/paths.h"
 
 namespace anchor::crash {
 namespace {
@@ -17,56 +26,137 @@ namespace {
 using cluster::eventually;
 using cluster::Node;
 
+// Begins a server's recording with operations that create its present files, durably.
+void record_present_files(const std::filesystem::path& directory) {
+  std::ofstream recording(directory.string() + std::string(kRecordingSuffix), std::ios::binary);
+  const auto record = [&](Operation operation, const std::filesystem::path& file,
+                          std::string_view data = {}) {
+    struct stat status{};
+    ANCHOR_ASSERT(::stat(file.c_str(), &status) == 0);
+    std::string path = file.lexically_relative(directory.parent_path());
+    if (path == ".") path.clear();
+    const RecordHeader header{.operation = operation,
+                              .inode = status.st_ino,
+                              .path_bytes = static_cast<std::uint32_t>(path.size()),
+                              .data_bytes = static_cast<std::uint32_t>(data.size())};
+    recording << as_text(std::as_bytes(std::span(&header, 1))) << path << data;
+  };
+  std::vector<std::filesystem::path> files{directory};
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(directory))
+    files.push_back(entry.path());
+  for (const std::filesystem::path& file : files) {
+    if (is_directory(file)) {
+      record(Operation::kMakeDirectory, file);
+    } else {
+      record(Operation::kCreate, file);
+      record(Operation::kSyncedWrite, file, file_text(file));
+      record(Operation::kSyncEnd, file);
+    }
+    record(Operation::kSyncDirectory, file.parent_path());
+    record(Operation::kSyncEnd, file.parent_path());
+  }
+}
+
 // Each function that returns a bool returns false if the servers do not get there in time.
 class Scenario {
  public:
-  Scenario() {
-    options_.insert(options_.end(), {"--feature-level", "1", "--snapshot-bytes", "256KiB"});
+  explicit Scenario(std::size_t server_count) : cluster_(server_count) {
     for (const auto& node : cluster_.nodes()) {
       node->preload("crash_recorder",
                     std::string(kDirectoryVariable) + "=" + node->data_directory());
     }
   }
 
-  Result<void> run() {
-    const std::vector<std::pair<std::string, std::function<bool()>>> phases{
-        {"bootstrap", [&] { return bootstrap(); }},
-        {"snapshots at level 1", [&] { return load(60); }},
-        {"elections at level 1", [&] { return elect(); }},
-        {"install at level 1", [&] { return install("O_DSYNC raft.db", false); }},
-        {"raising the level", [&] { return raise_level(6); }},
-        {"first dictionary", [&] { return add_objects() && compress_with(1); }},
-        {"snapshots at level 6", [&] { return load(240); }},
-        {"elections at level 6", [&] { return elect(); }},
-        {"interrupted install", [&] { return install("O_DSYNC raft.wal", true); }},
-        // A snapshot that is due just then may replace the whole log first, so there are two tries.
-        {"truncation", [&] { return truncate(); }},
-        {"truncation", [&] { return truncate(); }},
-        {"next dictionary", [&] { return replace_dictionary(); }},
-        {"purge", [&] { return succeeds(io::HttpMethod::kPost, "/purge", "") && load(10); }},
-        {"stamping the sectors", [&] { return raise_level(8); }},
-        {"snapshots at level 8", [&] { return load(240); }},
-        {"restarts", [&] { return restart(); }},
-        {"install at level 8",
-         [&] { return enlarge_state() && install("O_DSYNC raft.wal", false); }},
-        {"planned stop", [&] { return stop(); }}};
-    std::ofstream notes(cluster_.path_of(std::string(kNotesFile)));
-    for (const auto& [name, play] : phases) {
-      notes << "phase " << recording_time() << " " << name << "\n";
-      if (!play()) return failure("the scenario is stuck in the phase '" + name + "'");
-    }
-    for (const std::string& line : clients_.acknowledged()) notes << line << "\n";
-    return {};
+  Result<void> run_cluster() {
+    options_ = cluster_.founding_options();
+    options_.insert(options_.end(), {"--feature-level", "6", "--snapshot-bytes", "256KiB"});
+    return play(
+        {{"bootstrap", [&] { return bootstrap(); }},
+         {"first dictionary", [&] { return add_objects() && compress_with(1); }},
+         {"snapshots at level 6", [&] { return load(240); }},
+         {"elections at level 6", [&] { return elect(); }},
+         {"interrupted install", [&] { return install("O_DSYNC raft.wal", true); }},
+         // A snapshot that is due just then may replace the whole log first, so there are two
+         // tries.
+         {"truncation", [&] { return truncate(); }},
+         {"truncation", [&] { return truncate(); }},
+         {"next dictionary", [&] { return replace_dictionary(); }},
+         {"purge", [&] { return succeeds(io::HttpMethod::kPost, "/purge", "") && load(10); }},
+         {"stamping the sectors", [&] { return raise_level(8); }},
+         {"snapshots at level 8", [&] { return load(240); }},
+         {"elections at level 8", [&] { return elect(); }},
+         {"restarts", [&] { return restart(); }},
+         {"install at level 8",
+          [&] { return enlarge_state() && install("O_DSYNC raft.wal", false); }},
+         {"planned stop", [&] { return stop(); }}});
+  }
+
+  // Requires: there is one server.
+  Result<void> run_upgrade(int format) {
+    return play({{"conversion", [&] { return unpack_sample(format) && convert(); }},
+                 {"raise to level 6", [&] { return rejoin(cluster_[0]) && write_keys("raised-"); }},
+                 {"first snapshot", [&] { return save_snapshot() && write_keys("saved-"); }},
+                 {"planned stop", [&] { return stop(); }}});
   }
 
   // Ends the servers that still run, and moves all files to a new directory.
   void move_files(const std::string& directory) {
     clients_.stop();
+    notes_.close();
     for (const auto& node : cluster_.nodes()) node->kill();
     std::filesystem::rename(cluster_.path_of(""), directory);
   }
 
  private:
+  Result<void> play(const std::vector<std::pair<std::string, std::function<bool()>>>& phases) {
+    for (const auto& [name, run] : phases) {
+      notes_ << "phase " << recording_time() << " " << name << "\n";
+      if (!run()) return failure("the scenario is stuck in the phase '" + name + "'");
+    }
+    for (const std::string& line : clients_.acknowledged()) notes_ << line << "\n";
+    return {};
+  }
+
+  // Gives the server the directory of a release, and notes the keys that it must keep.
+  bool unpack_sample(int format) {
+    const std::string archive =
+        source_path("tests/data_formats/" + std::to_string(format) + ".tar.gz");
+    const std::string unpack = "tar --extract --gzip --no-same-owner --file '" + archive +
+                               "' --directory '" + cluster_.path_of("") + "'";
+    if (std::system(unpack.c_str()) != 0) return false;
+    Node& node = cluster_[0];
+    std::filesystem::rename(cluster_.path_of("data"), node.data_directory());
+    record_present_files(node.data_directory());
+    const auto sample = nlohmann::json::parse(file_text(cluster_.path_of("sample.json")));
+    node.access().authorization = sample.at("written").value("root", "");
+    for (const nlohmann::json& item : sample.at("found").at("now").at("kvs")) {
+      if (item.contains("encoding") || item.contains("key_encoding")) continue;
+      notes_ << "had " << std::quoted(item.at("key").get<std::string>()) << " "
+             << std::quoted(item.at("value").get<std::string>()) << "\n";
+    }
+    return true;
+  }
+
+  // Kills the server at each step of its first start.
+  bool convert() const {
+    return std::ranges::all_of(
+        std::array{"write raft.db", "O_DSYNC raft.db", "write hardstate", "create raft.wal"},
+        [&](const char* operation) { return start_until(cluster_[0], operation); });
+  }
+
+  bool write_keys(const std::string& prefix) {
+    cluster::HttpClient server = cluster_[0].client();
+    for (int i = 0; i < 3; ++i) {
+      if (!eventually([&] { return clients_.write(server, prefix + std::to_string(i), 100); }))
+        return false;
+    }
+    return true;
+  }
+
+  bool save_snapshot() const {
+    return eventually([&] { return takes_snapshot(cluster_[0]); });
+  }
+
   // Kills two servers between a change and its sync, so that the next process must make it durable.
   // The first server depends on the syncs of its only process.
   bool bootstrap() {
@@ -224,16 +314,18 @@ class Scenario {
     return was_killed(node);
   }
 
-  cluster::Cluster cluster_{kServers.size()};
-  std::vector<std::string> options_ = cluster_.founding_options();
+  cluster::Cluster cluster_;
+  std::ofstream notes_{cluster_.path_of(std::string(kNotesFile))};
+  std::vector<std::string> options_;
   Clients clients_{cluster_};
 };
 
 }  // namespace
 
-Result<void> record_scenario(const std::string& directory) {
-  Scenario scenario;
-  Result<void> played = scenario.run();
+Result<void> record_scenario(const std::string& directory, std::optional<int> sample_format) {
+  Scenario scenario(sample_format ? 1 : kServers.size());
+  Result<void> played =
+      sample_format ? scenario.run_upgrade(*sample_format) : scenario.run_cluster();
   scenario.move_files(directory);
   return played;
 }

@@ -32,7 +32,7 @@ Result<void> ImageChecker::write_images(const PowerLoss& power_loss,
   World world(removed_site);
   advance(world, power_loss.moment);
   Image all;
-  for (std::size_t server = 0; server < kServers.size(); ++server)
+  for (std::size_t server = 0; server < recording_.server_count(); ++server)
     all.files.merge(image_of(world, server, power_loss).files);
   return write_image(all, directory);
 }
@@ -62,7 +62,7 @@ std::vector<const Result<RecoveredImage>*> ImageChecker::recover(const World& wo
                                                                  const PowerLoss& power_loss) {
   std::vector<const Result<RecoveredImage>*> results;
   std::vector<std::pair<Result<RecoveredImage>*, ImageRecovery>> running;
-  for (std::size_t server = 0; server < kServers.size(); ++server) {
+  for (std::size_t server = 0; server < recording_.server_count(); ++server) {
     const Image image = image_of(world, server, power_loss);
     const auto [known, is_new] = recovered_.try_emplace({server, image.fingerprint});
     results.push_back(&known->second);
@@ -85,21 +85,21 @@ std::expected<void, Violation> ImageChecker::check_one(const World& world,
   };
   const auto results = recover(world, power_loss);
   std::array<const RecoveredImage*, kServers.size()> images{};
-  for (std::size_t server = 0; server < kServers.size(); ++server) {
+  for (std::size_t server = 0; server < recording_.server_count(); ++server) {
     const Result<RecoveredImage>& image = *results[server];
     if (!image) return violation({server}, "the image does not open: " + image.error().message);
     images[server] = &*image;
   }
   for (std::size_t write = 0; write < world.write_count; ++write) {
     std::vector<std::size_t> lacking;
-    for (std::size_t server = 0; server < kServers.size(); ++server) {
+    for (std::size_t server = 0; server < recording_.server_count(); ++server) {
       if (images[server]->writes[write] != '1') lacking.push_back(server);
     }
-    if (2 * lacking.size() < kServers.size()) continue;
+    if (2 * lacking.size() < recording_.server_count()) continue;
     return violation(lacking, "the write of key " + recording_.writes()[write].key +
                                   " was answered with 200, but a majority of the images lacks it");
   }
-  for (std::size_t server = 0; server < kServers.size(); ++server) {
+  for (std::size_t server = 0; server < recording_.server_count(); ++server) {
     if (const Result<void> kept = world.promises.check(server, *images[server]); !kept)
       return violation({server}, kept.error().message);
   }

@@ -57,24 +57,25 @@ class Run {
   bool run() {
     const bool repeats =
         !options_.power_losses && options_.replay.empty() && !options_.without_syncs;
-    do {
-      const Result<Recorded> recorded =
-          options_.replay.empty() ? record() : Recorded::load(source_);
-      if (!recorded) {
-        std::cout << "FAILED: " << recorded.error().message << "\n";
-        keep_recording();
-        return false;
+    // A single server sends no promises, by which most removals of syncs are caught.
+    if (options_.replay.empty() && options_.without_sync.empty() && !options_.without_syncs) {
+      // The first format has no write-ahead file, and the other has one and access control.
+      for (const int format : {1, 4}) {
+        if (!check(record(format))) return false;
       }
-      if (!check(*recorded)) return false;
+    }
+    do {
+      if (!check(options_.replay.empty() ? record({}) : Recorded::load(source_))) return false;
     } while (repeats && has_time());
     print_counts(std::cout, checked_, elapsed_);
     return true;
   }
 
  private:
-  Result<Recorded> record() const {
+  Result<Recorded> record(std::optional<int> sample_format) const {
     fs::remove_all(source_);
-    if (auto played = record_scenario(source_); !played) return std::unexpected(played.error());
+    if (auto played = record_scenario(source_, sample_format); !played)
+      return std::unexpected(played.error());
     Result<Recorded> recorded = Recorded::load(source_);
     if (!recorded) return recorded;
     const Result<void> covered = check_coverage(recorded->recording, recorded->messages, scratch_);
@@ -82,14 +83,19 @@ class Run {
     return recorded;
   }
 
-  bool check(const Recorded& recorded) {
-    const Recording& recording = recorded.recording;
+  bool check(const Result<Recorded>& recorded) {
+    if (!recorded) {
+      std::cout << "FAILED: " << recorded.error().message << "\n";
+      keep_recording();
+      return false;
+    }
+    const Recording& recording = recorded->recording;
     for (const std::string& site : {options_.without_sync, options_.must_catch}) {
       if (site.empty() || recording.sites().contains(site)) continue;
       std::cout << "FAILED: the recording has no sync '" << site << "'\n";
       return false;
     }
-    ImageChecker checker(recording, recorded.messages, {options_.seed, scratch_});
+    ImageChecker checker(recording, recorded->messages, {options_.seed, scratch_});
     const PowerLosses all(recording, options_.seed);
     if (const auto held = check_rounds(checker, all); !held) {
       print_violation(std::cout, recording, held.error());
@@ -101,6 +107,7 @@ class Run {
               << std::endl;
     add_counts(checked_, checker.checked());
     elapsed_ = std::chrono::duration_cast<Duration>(Clock::now() - start_);
+    if (recording.server_count() == 1) return true;
     auto sites = recording.sites();
     if (!options_.without_syncs)
       std::erase_if(sites, [&](const auto& site) { return site.first != options_.must_catch; });

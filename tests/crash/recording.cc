@@ -6,7 +6,9 @@
 #include <cctype>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
+#include <iomanip>
 #include <span>
 #include <utility>
 
@@ -38,7 +40,9 @@ void name_sites(std::span<Event> events) {
     std::string site;
   };
   std::map<std::uint32_t, Thread> threads;
-  for (Event& event : events) {
+  // Events before the first process only describe the files that it has found.
+  const auto start = std::ranges::find(events, Operation::kStart, &Event::operation);
+  for (Event& event : std::span(start, events.end())) {
     if (event.operation == Operation::kStart) threads.clear();
     if (event.operation == Operation::kSend) continue;
     Thread& thread = threads[event.thread];
@@ -103,6 +107,7 @@ Result<Recording> Recording::load(const std::string& directory) {
   Recording recording;
   for (std::size_t server = 0; server < kServers.size(); ++server) {
     const std::string path = directory + "/" + kServers[server] + std::string(kRecordingSuffix);
+    if (server > 0 && !std::filesystem::exists(path)) break;
     if (auto read = recording.read_events(path, server); !read)
       return std::unexpected(read.error());
   }
@@ -164,6 +169,11 @@ Result<void> Recording::read_notes(const std::string& path) {
       notes >> time >> std::ws;
       const auto first = std::ranges::lower_bound(events_, time, {}, &Event::time);
       std::getline(notes, phases_[first - events_.begin()]);
+      continue;
+    }
+    if (kind == "had") {
+      AcknowledgedWrite& write = writes_.emplace_back();
+      notes >> std::quoted(write.key) >> std::quoted(write.value);
       continue;
     }
     std::string key;

@@ -14,11 +14,13 @@
 
 namespace anchor::crash {
 
-// The ids of the servers, which are also the names of their data directories.
+// The ids of the servers, which are also the names of their data directories. A recording has
+// the first one or all.
 inline const std::array<std::string, 3> kServers{"n1", "n2", "n3"};
 
-// The scenario's file beside the recordings. Its lines are "phase TIME NAME", and "write KEY SIZE
-// ETAG" for each write that was answered with 200.
+// The scenario's file beside the recordings. Its lines are "phase TIME NAME", "write KEY SIZE
+// ETAG" for each write that was answered with 200, and "had KEY VALUE" with both in quotes for data
+// from before the recording.
 inline constexpr std::string_view kNotesFile = "notes";
 
 // Returns the value that the scenario writes to a key. It compresses well, unless the key begins
@@ -58,6 +60,7 @@ class Recording {
   // Reads the recordings and the notes in a directory.
   static Result<Recording> load(const std::string& directory);
 
+  std::size_t server_count() const { return mapped_files_.size(); }
   // Both are in the order of time.
   const std::vector<Event>& events() const { return events_; }
   const std::vector<AcknowledgedWrite>& writes() const { return writes_; }
@@ -71,7 +74,7 @@ class Recording {
   Result<void> read_events(const std::string& path, std::size_t server);
   Result<void> read_notes(const std::string& path);
 
-  std::vector<std::shared_ptr<void>> mapped_files_;  // the events' paths and data
+  std::vector<std::shared_ptr<void>> mapped_files_;  // of each server: its paths and data
   std::vector<Event> events_;
   std::vector<AcknowledgedWrite> writes_;
   std::map<std::size_t, std::string> phases_{{0, "start"}};

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "io/storage/file.h"
@@ -19,6 +20,12 @@ using Coverage = std::map<std::string, bool>;
 Image whole_image(const DiskModel& disk) {
   Random unused(0);
   return disk.image(Loss::kNothing, unused);
+}
+
+Result<RecoveredImage> recover_whole(const DiskModel& disk, std::size_t server,
+                                     const std::string& scratch) {
+  TRY(write_image(whole_image(disk), scratch));
+  return ImageRecovery(scratch + "/" + kServers[server], {}).finish();
 }
 
 Result<void> compare_files(Image image, const std::string& directory, const std::string& server) {
@@ -97,13 +104,9 @@ void cover_states(const Recording& recording, std::size_t server, const std::str
       continue;
     }
     // The checker reports images that do not open.
-    if (!write_image(whole_image(disk), scratch)) continue;
-    const Result<RecoveredImage> after =
-        ImageRecovery(scratch + "/" + kServers[server], {}).finish();
+    const Result<RecoveredImage> after = recover_whole(disk, server, scratch);
     if (!after) continue;
-    coverage["a cut log at level 1"] |= after->feature_level == 1 && after->base > 0;
     coverage["a cut log at level 6"] |= before.feature_level == 6 && after->base > before.base;
-    coverage["a raised feature level"] |= before.feature_level == 1 && after->feature_level == 6;
     coverage["a stamped file"] |= before.feature_level == 6 && after->feature_level == 8;
     coverage["a damaged last commit"] |= after->has_damaged_variant;
     coverage["values with the first dictionary"] |= after->dictionary == 1;
@@ -113,12 +116,36 @@ void cover_states(const Recording& recording, std::size_t server, const std::str
   }
 }
 
+Coverage cover_cluster(const Recording& recording, const std::vector<SentMessage>& messages,
+                       const std::string& scratch) {
+  Coverage coverage{{"a reused half of the write-ahead file", false}, {"a truncated log", false}};
+  cover_messages(messages, coverage);
+  cover_operations(recording, coverage);
+  for (std::size_t server = 0; server < kServers.size(); ++server)
+    cover_states(recording, server, scratch, coverage);
+  return coverage;
+}
+
+// Compares the state that the first process has found with the last one.
+Coverage cover_upgrade(const Recording& recording, const std::string& scratch) {
+  DiskModel disk;
+  std::optional<RecoveredImage> first;
+  for (const Event& event : recording.events()) {
+    if (event.operation == Operation::kStart && !first)
+      first = recover_whole(disk, 0, scratch).value_or(RecoveredImage());
+    disk.apply(event);
+  }
+  const RecoveredImage last = recover_whole(disk, 0, scratch).value_or(RecoveredImage());
+  return {{"a state below level 6", first && first->is_member && first->feature_level < 6},
+          {"a raise to level 6 without compression", last.feature_level == 6 && !last.compresses}};
+}
+
 }  // namespace
 
 Result<void> check_reproduces_files(const Recording& recording, const std::string& directory) {
   std::array<DiskModel, kServers.size()> disks;
   for (const Event& event : recording.events()) disks[event.server].apply(event);
-  for (std::size_t server = 0; server < disks.size(); ++server) {
+  for (std::size_t server = 0; server < recording.server_count(); ++server) {
     if (auto same = compare_files(whole_image(disks[server]), directory, kServers[server]); !same)
       return same;
   }
@@ -127,11 +154,9 @@ Result<void> check_reproduces_files(const Recording& recording, const std::strin
 
 Result<void> check_coverage(const Recording& recording, const std::vector<SentMessage>& messages,
                             const std::string& scratch) {
-  Coverage coverage{{"a reused half of the write-ahead file", false}, {"a truncated log", false}};
-  cover_messages(messages, coverage);
-  cover_operations(recording, coverage);
-  for (std::size_t server = 0; server < kServers.size(); ++server)
-    cover_states(recording, server, scratch, coverage);
+  const Coverage coverage = recording.server_count() == 1
+                                ? cover_upgrade(recording, scratch)
+                                : cover_cluster(recording, messages, scratch);
   std::string missing;
   for (const auto& [subject, covered] : coverage) {
     if (!covered) missing += (missing.empty() ? "" : ", ") + subject;

@@ -23,7 +23,7 @@ namespace anchor::crash {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(StoredVote, boot, term, vote)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(RecoveredImage, is_member, has_founding_proposal, recovered,
-                                   copy, feature_level, dictionary, base, terms, writes,
+                                   copy, feature_level, compresses, dictionary, base, terms, writes,
                                    has_damaged_variant)
 
 namespace {
@@ -100,8 +100,9 @@ Result<RecoveredImage> recover_here(const std::string& path,
   image.is_member = true;
   // The recovery has counted its own start.
   image.recovered = stored_vote(member.recovered.boot.value() - 1, member.recovered.hard_state);
-  image.feature_level = member.recovered.features.level;
   replay_log(member, image);
+  image.feature_level = member.state.settings().feature_level;
+  image.compresses = member.state.settings().compresses();
   for (const kv::Compression::Held& held : member.state.compression().held()) {
     if (held.items > 0) image.dictionary = held.dictionary->number();
   }

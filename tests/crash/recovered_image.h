@@ -24,8 +24,9 @@ struct RecoveredImage {
   bool is_member = false;
   bool has_founding_proposal = false;
   StoredVote recovered{};
-  StoredVote copy{};  // the file "hardstate" before the recovery
-  std::uint64_t feature_level = 0;
+  StoredVote copy{};                // the file "hardstate" before the recovery
+  std::uint64_t feature_level = 0;  // of the state after all entries
+  bool compresses = false;
   // The newest dictionary that a current value uses; zero if all values are plain.
   std::uint64_t dictionary = 0;
   // A snapshot covers the entries up to `base`. `terms` has those of the base and each later entry.
