@@ -52,12 +52,24 @@ void check(const Bytes& file) {
   ANCHOR_ASSERT(whole->file.size_bytes == file.size());
   whole->store.tree().check_invariants();
   ANCHOR_ASSERT(whole->store.digest() == whole->store.recomputed_digest());
-  const auto again = read(written(*whole), file.size());
+  storage::Snapshot raised = *whole;
+  raised.store.raise_to_lowest_level();
+  const auto again = read(written(raised), file.size());
   ANCHOR_ASSERT(again.has_value(), again.error().message);
-  ANCHOR_ASSERT(same(*whole, *again));
+  ANCHOR_ASSERT(same(raised, *again));
+}
+
+bool is_only_read(const storage::SnapshotFrame& frame) {
+  const auto* block = std::get_if<storage::SnapshotBlock>(&frame.part);
+  const auto is_older = []<typename Content>(const Content&) {
+    return storage::OlderSnapshotContent<Content>;
+  };
+  return block != nullptr && std::visit(is_older, block->content);
 }
 
 void check_frame(const Bytes& frame) {
+  const auto decoded = storage::decode_snapshot_frame(frame);
+  if (decoded && is_only_read(*decoded)) return;
   const auto same_bytes = [](const storage::SnapshotFrame& a, const storage::SnapshotFrame& b) {
     return storage::encode_snapshot_frame(a) == storage::encode_snapshot_frame(b);
   };

@@ -57,15 +57,21 @@ std::vector<kv::ItemRef> take_items(std::deque<kv::ItemRef>& rest) {
 
 // --- To bytes -----------------------------------------------------------------------------------
 
+Result<void> check_level_for_snapshot(const kv::Store& store) {
+  if (store.settings().feature_level >= kv::kLowestLevel) return {};
+  return failure("no snapshot can be written until the cluster has raised its feature level to " +
+                 std::to_string(kv::kLowestLevel));
+}
+
 SnapshotWriter::SnapshotWriter(SnapshotMeta meta, kv::Store store)
     : meta_(std::move(meta)),
       store_(std::move(store)),
-      settings_(store_->settings()),
       compression_(store_->compression()),
       digest_(store_->digest()),
       item_count_(store_->tree().size()),
       unwritten_compaction_(store_->compaction()) {
   ANCHOR_ASSERT(meta_.configuration != nullptr);
+  ANCHOR_ASSERT(store_->settings().feature_level >= kv::kLowestLevel);
 }
 
 std::optional<Bytes> SnapshotWriter::next() {
@@ -111,31 +117,19 @@ void SnapshotWriter::take_contents() {
   for (std::size_t at = 0; at < history.size(); ++at) {
     history.prefetch_after(at);
     const kv::Change& change = history[at];
-    const bool needs_after = !change.before || !settings_.has(kv::Capability::kUndoHistory);
     changes_.push_back(
-        {change.revision, change.before, needs_after ? change.after : kv::ItemRef()});
+        {change.revision, change.before, change.before ? kv::ItemRef() : change.after});
   }
   store_.reset();
 }
 
 SnapshotContent SnapshotWriter::keys() {
-  if (!settings_.has(kv::Capability::kCompression)) return SnapshotItems{take_items(items_)};
   ItemRecordWriter records(kSnapshotRecordBytes / 4 * 5);
   while (records.size() < kSnapshotRecordBytes && !items_.empty()) records.add(*take_front(items_));
   return SnapshotItemRecords{records.finish()};
 }
 
 SnapshotContent SnapshotWriter::changes() {
-  const auto take_changes = [&]<typename Stored>(Stored (*convert)(const kv::Change&)) {
-    std::vector<Stored> changes;
-    for (std::size_t size = 0; size < kSnapshotBlockBytes && !changes_.empty();)
-      size += snapshot_change_bytes(changes.emplace_back(convert(take_front(changes_))));
-    return changes;
-  };
-  if (!settings_.has(kv::Capability::kUndoHistory))
-    return SnapshotChanges{take_changes(+[](const kv::Change& change) { return change; })};
-  if (!settings_.has(kv::Capability::kCompression))
-    return SnapshotUndos{take_changes(kv::Undo::of)};
   ItemRecordWriter records(kSnapshotRecordBytes / 4 * 5);
   while (records.size() < kSnapshotRecordBytes && !changes_.empty())
     records.add(kv::Undo::of(take_front(changes_)));
@@ -144,11 +138,10 @@ SnapshotContent SnapshotWriter::changes() {
 
 std::optional<Bytes> SnapshotWriter::block() {
   if (store_) take_contents();
-  const bool has_compression = settings_.has(kv::Capability::kCompression);
   SnapshotBlock block{.ordinal = block_count_};
-  if (has_compression && !std::exchange(rules_written_, true)) {
+  if (!std::exchange(rules_written_, true)) {
     block.content = SnapshotCompression{compression_.rules()};
-  } else if (has_compression && dictionary_ < compression_.held().size()) {
+  } else if (dictionary_ < compression_.held().size()) {
     const kv::Dictionary& dictionary = *compression_.held()[dictionary_++].dictionary;
     block.content = SnapshotDictionary{dictionary.number(), dictionary.bytes()};
   } else if (!items_.empty()) {

@@ -36,12 +36,16 @@ struct Snapshot {
   SnapshotFile file;
 };
 
+// Returns an error if the store's level is below kv::kLowestLevel, whose formats are only read.
+Result<void> check_level_for_snapshot(const kv::Store& store);
+
 // Encodes a snapshot file one frame at a time. Equal meta and state give the same bytes on every
 // server. Each item is released when it is written, so a value that is overwritten meanwhile stays
 // in memory only until then.
 class SnapshotWriter {
  public:
-  // The store is passed as a cheap copy, so later writes do not affect the snapshot.
+  // The store is passed as a cheap copy, so later writes do not affect the snapshot. Requires: its
+  // level is at least kv::kLowestLevel.
   SnapshotWriter(SnapshotMeta meta, kv::Store store);
 
   // Returns the next frame of the file; nullopt after the footer.
@@ -65,7 +69,6 @@ class SnapshotWriter {
 
   SnapshotMeta meta_;
   std::optional<kv::Store> store_;  // until the first block is written
-  kv::Settings settings_;
   kv::Compression compression_;
   std::uint64_t digest_;
   std::uint64_t item_count_;

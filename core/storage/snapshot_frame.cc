@@ -39,26 +39,6 @@ struct ContentWriter {
   void operator()(const SnapshotUndoRecords& block) {
     to.setUndoRecords(wire::as_data(block.records.view()));
   }
-  void operator()(const SnapshotItems& block) {
-    const auto size = static_cast<unsigned>(block.items.size());
-    kv::write_items(to.initItems(size), block.items);
-  }
-  void operator()(const SnapshotChanges& block) {
-    auto changes = to.initChanges(static_cast<unsigned>(block.changes.size()));
-    for (unsigned i = 0; i < changes.size(); ++i) {
-      const kv::Change& change = block.changes[i];
-      changes[i].setRevision(change.revision.value());
-      if (change.before) kv::write_item(changes[i].initBefore(), *change.before);
-      if (change.after) kv::write_item(changes[i].initAfter(), *change.after);
-    }
-  }
-  void operator()(const SnapshotUndos& block) {
-    auto undos = to.initUndos(static_cast<unsigned>(block.undos.size()));
-    for (unsigned i = 0; i < undos.size(); ++i) {
-      undos[i].setRevision(block.undos[i].revision.value());
-      kv::write_item(undos[i].initItem(), *block.undos[i].item);
-    }
-  }
   void operator()(const SnapshotLeases& block) {
     const auto size = static_cast<unsigned>(block.leases.size());
     kv::write_items(to.initLeases(size), block.leases);
@@ -77,21 +57,15 @@ struct ContentWriter {
   void operator()(const SnapshotCompaction& block) {
     to.initCompaction().setRevision(block.revision.value());
   }
+  void operator()(const OlderSnapshotContent auto&) { ANCHOR_ASSERT(false, "an older format"); }
 };
-
-std::uint32_t snapshot_format_at(std::uint64_t feature_level) {
-  if (kv::level_has(feature_level, kv::Capability::kCompression)) return codec::kSnapshotFormat;
-  if (kv::level_has(feature_level, kv::Capability::kUndoHistory)) return codec::kUndoSnapshotFormat;
-  return kv::level_has(feature_level, kv::Capability::kAccessControl) ? codec::kAccessSnapshotFormat
-                                                                      : codec::kFirstSnapshotFormat;
-}
 
 struct PartWriter {
   proto::SnapshotFrame::Builder to;
 
   void operator()(const SnapshotHeader& header) {
     auto builder = to.initHeader();
-    builder.setFormatVersion(snapshot_format_at(header.state.settings.feature_level));
+    builder.setFormatVersion(codec::kSnapshotFormat);
     builder.setConfigurationIndex(header.configuration_index.value());
     codec::write_configuration(builder.initConfiguration(), *header.configuration);
     builder.setRevision(header.state.revision.value());
@@ -142,20 +116,12 @@ struct PartSize {
   std::size_t operator()(const SnapshotUndoRecords& block) const {
     return 8 + block.records.size();
   }
-  std::size_t operator()(const SnapshotItems& block) const { return of(block.items); }
   std::size_t operator()(const SnapshotLeases& block) const { return of(block.leases); }
   std::size_t operator()(const SnapshotSessions& block) const { return of(block.sessions); }
   std::size_t operator()(const SnapshotAccess& block) const { return of(block.records); }
   std::size_t operator()(const SnapshotLogins& block) const { return of(block.logins); }
   std::size_t operator()(const SnapshotCompaction&) const { return sizeof(std::uint64_t); }
-  std::size_t operator()(const SnapshotChanges& block) const { return of_changes(block.changes); }
-  std::size_t operator()(const SnapshotUndos& block) const { return of_changes(block.undos); }
-  template <typename Changes>
-  static std::size_t of_changes(const Changes& changes) {
-    std::size_t size = 0;
-    for (const auto& change : changes) size += snapshot_change_bytes(change);
-    return size;
-  }
+  std::size_t operator()(const OlderSnapshotContent auto&) const { return 0; }
   static std::size_t of(const std::vector<kv::ItemRef>& items) {
     std::size_t size = 0;
     for (const kv::ItemRef& item : items) size += kv::written_bytes(*item);
@@ -270,17 +236,6 @@ Result<SnapshotPart> read_part(proto::SnapshotFrame::Reader from, const Bytes& b
 }
 
 }  // namespace
-
-std::size_t snapshot_change_bytes(const kv::Change& change) {
-  constexpr std::size_t kElementBytes = 24;
-  return kElementBytes + (change.before ? kv::written_bytes(*change.before) : 0) +
-         (change.after ? kv::written_bytes(*change.after) : 0);
-}
-
-std::size_t snapshot_change_bytes(const kv::Undo& undo) {
-  constexpr std::size_t kElementBytes = 16;
-  return kElementBytes + kv::written_bytes(*undo.item);
-}
 
 Bytes encode_snapshot_frame(const SnapshotFrame& frame) {
   constexpr std::size_t kFixed = 80;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <variant>
@@ -27,8 +28,6 @@ struct SnapshotHeader {
   std::uint64_t item_count = 0;
 };
 
-// These four belong to kv::Capability::kCompression. The records (item_records.h) are in place of
-// the items and of the undos.
 struct SnapshotCompression {
   kv::Compression::Rules rules;
 };
@@ -36,6 +35,7 @@ struct SnapshotDictionary {
   std::uint64_t number = 0;
   Bytes bytes;
 };
+// See item_records.h.
 struct SnapshotItemRecords {
   Bytes records;
 };
@@ -43,16 +43,21 @@ struct SnapshotUndoRecords {
   Bytes records;
 };
 
+// Formats before 6 have these three in place of the four above. They are only read.
 struct SnapshotItems {
   std::vector<kv::ItemRef> items{};
 };
-struct SnapshotChanges {
+struct SnapshotChanges {  // formats 3 and 4
   std::vector<kv::Change> changes{};
 };
-// With kv::Capability::kUndoHistory, in place of the changes.
-struct SnapshotUndos {
+struct SnapshotUndos {  // format 5
   std::vector<kv::Undo> undos{};
 };
+template <typename Content>
+concept OlderSnapshotContent =
+    std::same_as<Content, SnapshotItems> || std::same_as<Content, SnapshotChanges> ||
+    std::same_as<Content, SnapshotUndos>;
+
 struct SnapshotLeases {
   std::vector<kv::ItemRef> leases{};
 };
@@ -76,7 +81,7 @@ using SnapshotContent =
                  SnapshotSessions, SnapshotAccess, SnapshotLogins, SnapshotCompaction>;
 struct SnapshotBlock {
   std::uint64_t ordinal = 0;  // starts at zero
-  SnapshotContent content{SnapshotItems()};
+  SnapshotContent content{SnapshotCompaction()};
 };
 
 struct SnapshotFooter {
@@ -94,9 +99,6 @@ struct SnapshotFrame {
   SnapshotPart part;
 };
 
-// Returns the encoded size of a change in a block.
-std::size_t snapshot_change_bytes(const kv::Change& change);
-std::size_t snapshot_change_bytes(const kv::Undo& undo);
 // A block is closed when its contents reach this size.
 inline constexpr std::size_t kSnapshotBlockBytes = 64 << 10;
 // The same for a block of records. It has enough large values to hash them together.
@@ -111,6 +113,7 @@ static_assert(kSnapshotFrameBytes > kSnapshotRecordBytes + (64 << 10) + kv::kLar
 // The exact size of a footer's frame.
 inline constexpr std::size_t kSnapshotFooterBytes = 88;
 
+// Requires: the frame has no OlderSnapshotContent.
 Bytes encode_snapshot_frame(const SnapshotFrame& frame);
 // Accepts untrusted input. Returns an error also for a header of another format version.
 Result<SnapshotFrame> decode_snapshot_frame(const Bytes& frame);

@@ -176,11 +176,10 @@ BoltBucket anchor_bucket(const storage::SnapshotMeta& meta, kv::Store store) {
   const kv::SharedDictionary retired = dictionary_of_unexpanded(store);
   store.drop_keys();
   store.skip_ahead(0);
+  store.raise_to_lowest_level();
   std::vector<BoltRecord> records{
-      {std::string(kAnchorNextLeaseKey), big_endian(next_lease.value())}};
-  const std::uint64_t newest = std::max(store.settings().feature_level, kv::kLastPlainLevel);
-  for (std::uint64_t level = kv::kLastPlainLevel; level <= newest; ++level)
-    records.push_back({anchor_state_key(level), whole_snapshot(meta, store.lowered_to(level))});
+      {std::string(kAnchorNextLeaseKey), big_endian(next_lease.value())},
+      {anchor_state_key(store.settings().feature_level), whole_snapshot(meta, store)}};
   if (retired) {
     records.push_back(
         {std::string(kAnchorRetiredDictionaryKey), std::string(retired->bytes().text())});
@@ -209,7 +208,7 @@ std::vector<BoltBucket> etcd_buckets_of(const storage::SnapshotMeta& meta, const
 }  // namespace
 
 std::string anchor_state_key(std::uint64_t level) {
-  return level <= kv::kLastPlainLevel ? "state" : "state" + std::to_string(level);
+  return level < kv::kLowestLevel ? "state" : "state" + std::to_string(level);
 }
 
 struct EtcdSnapshotWriter::Parts {

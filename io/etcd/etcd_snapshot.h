@@ -27,8 +27,8 @@ enum EtcdPermissionField { kEtcdType = 1, kEtcdFirstKey, kEtcdRangeEnd };
 // The buckets with what etcd has no place for (docs/reference/data-format.md). etcd ignores them.
 inline constexpr std::string_view kAnchorBucket = "anchor";
 inline constexpr std::string_view kAnchorLeasesBucket = "anchorLeases";
-// The keys in the first. A snapshot of anchor without keys and leases is stored for each level from
-// kv::kLastPlainLevel up to its own, so that older programs find one that they can read.
+// The keys in the first. This one has a snapshot of anchor at that level, without keys and leases.
+// Files of 0.4.0 and 0.5.0 also have the keys of lower levels.
 std::string anchor_state_key(std::uint64_t level);
 inline constexpr std::string_view kAnchorNextLeaseKey = "nextLease";
 // Present if values that should be plain are still compressed: the dictionary that saves the most

@@ -15,6 +15,7 @@ using start::kCopyStart;
 
 Result<void> save_snapshot(const std::string& directory, storage::SnapshotMeta meta,
                            kv::Store store) {
+  TRY(storage::check_level_for_snapshot(store));
   Result<SnapshotFiles> files = SnapshotFiles::open(directory);
   if (!files) return std::unexpected(files.error());
   storage::SnapshotSave save(*files, std::move(meta), std::move(store));
@@ -40,6 +41,7 @@ Result<void> check_accessible(const std::string& directory) {
 Result<OpenedLogStore> create_first_member(const DataDirectory& directory,
                                            raft::ClusterId cluster_id, raft::Configuration members,
                                            const raft::ServerId& self, kv::Store store) {
+  store.raise_to_lowest_level();
   const raft::FeatureNote features{store.settings().feature_level,
                                    store.access().enabled() ? kCopyStart.index : raft::Index()};
   const codec::StableState initial{.cluster_id = cluster_id,

@@ -23,8 +23,8 @@ Result<void> save_snapshot(const std::string& directory, storage::SnapshotMeta m
 inline constexpr std::uint64_t kRecoveryGap = 1'000'000'000;
 
 // Makes the directory that of a member of a cluster that is made from existing data, and opens it.
-// After a crash the directory is a member's completely, or has only the snapshot. Requires: it
-// holds no member's state.
+// A state below kv::kLowestLevel is raised. After a crash the directory is a member's completely,
+// or has only the snapshot. Requires: it holds no member's state.
 Result<OpenedLogStore> create_first_member(const DataDirectory& directory,
                                            raft::ClusterId cluster_id, raft::Configuration members,
                                            const raft::ServerId& self, kv::Store store);

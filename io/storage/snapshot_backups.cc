@@ -78,8 +78,8 @@ class FileVerification {
 // Checks a state in memory, and finds the size of its snapshot.
 class StateVerification {
  public:
-  StateVerification(storage::SnapshotMeta meta, kv::Store store, std::uint64_t level)
-      : meta_(std::move(meta)), store_(std::move(store)), level_(level) {}
+  StateVerification(storage::SnapshotMeta meta, kv::Store store)
+      : meta_(std::move(meta)), store_(std::move(store)) {}
 
   BackupOutcome step() {
     if (!writer_) return begin();
@@ -90,24 +90,16 @@ class StateVerification {
   }
 
  private:
-  // Only the digest of the state as it is stored covers the dictionaries.
   BackupOutcome begin() {
     if (store_.digest() != store_.recomputed_digest())
       return failure("the data in memory is damaged");
-    if (!kv::level_has(level_, kv::Capability::kEtcdRules) && store_.access().has_etcd_names()) {
-      return failure(
-          "a snapshot of level 5 cannot hold the name of a user or role: use a newer anchorctl, "
-          "or send the header Anchor-Feature-Level: " +
-          std::to_string(kv::kFeatureLevel));
-    }
-    store_ = store_.lowered_to(level_);
+    TRY(storage::check_level_for_snapshot(store_));
     writer_.emplace(meta_, store_);
     return std::nullopt;
   }
 
   const storage::SnapshotMeta meta_;
-  kv::Store store_;
-  const std::uint64_t level_;
+  const kv::Store store_;
   std::optional<storage::SnapshotWriter> writer_;
 };
 
@@ -127,9 +119,8 @@ void SnapshotBackups::open(raft::LogPosition position, std::function<void(Result
 }
 
 void SnapshotBackups::open(const storage::SnapshotMeta& meta, const kv::Store& store,
-                           std::uint64_t level, std::function<void(Result<Opened>)> opened,
-                           const Sender& sender) {
-  const auto state = std::make_shared<StateVerification>(meta, store, level);
+                           std::function<void(Result<Opened>)> opened, const Sender& sender) {
+  const auto state = std::make_shared<StateVerification>(meta, store);
   go_on(
       std::make_shared<Preparation>([state] { return state->step(); }, std::move(opened), sender));
 }

@@ -49,9 +49,8 @@ class SnapshotBackups {
   void open(raft::LogPosition position, std::function<void(Result<Opened>)> opened,
             const Sender& sender = {});
   // Does the same for a state in memory, without the disk. The state is checked against its digest,
-  // and encoded twice, first for its size, so that only one piece is in memory. The snapshot has at
-  // most `level`: see kv::Store::lowered_to().
-  void open(const storage::SnapshotMeta& meta, const kv::Store& store, std::uint64_t level,
+  // and encoded twice, first for its size, so that only one piece is in memory.
+  void open(const storage::SnapshotMeta& meta, const kv::Store& store,
             std::function<void(Result<Opened>)> opened, const Sender& sender = {});
   // Reads the next piece.
   void read(std::shared_ptr<const Backup> backup, std::function<void(Result<std::string>)> done,

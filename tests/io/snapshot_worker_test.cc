@@ -12,6 +12,7 @@
 
 #include "core/raft/types/configuration.h"
 #include "core/storage/snapshot_directory.h"
+#include "tests/core/storage/snapshots.h"
 #include "tests/io/temporary_directory.h"
 
 namespace anchor::io::snapshot_worker_test {
@@ -88,7 +89,7 @@ class SnapshotWorkerTest : public testing::Test {
             .configuration = {raft::Index(1), std::make_shared<const raft::Configuration>(
                                                   raft::founding_configuration(
                                                       {{raft::ServerId("n1"), {}, "a:1", "a:2"}}))},
-            .store = {}};
+            .store = storage::raised()};
   }
   // Saves a snapshot of a store with this number of keys at the leader.
   raft::SnapshotFile save(std::uint64_t index, int keys) {
@@ -222,7 +223,7 @@ TEST_F(SnapshotWorkerTest, ReceivesSnapshotOfAnotherServer) {
 }
 
 TEST_F(SnapshotWorkerTest, IgnoresChunksOutOfOrder) {
-  const raft::SnapshotFile file = save(9, 1000);
+  const raft::SnapshotFile file = save(9, 3000);
   send(file, 10'000);
   ASSERT_GE(leader_->chunks.size(), 3U);
   for (const std::size_t chunk : {1U, 0U, 2U, 0U}) {

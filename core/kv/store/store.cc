@@ -360,22 +360,6 @@ std::uint64_t Store::digest_before_compression() const {
   return store.digest();
 }
 
-Store Store::lowered_to(std::uint64_t level) const {
-  ANCHOR_ASSERT(level >= kLastPlainLevel);
-  Store store = *this;
-  store.settings_.feature_level = std::min(settings_.feature_level, level);
-  if (store.settings_.has(Capability::kEtcdRules) || !access_.has_added_root_role()) return store;
-  // Without that capability the role always exists, and has no record.
-  std::vector<ItemRef> records;
-  for (auto at = access_.records().begin(); at.valid(); at.next()) {
-    if (at.item()->key() != "role/" + std::string(kRootRole)) records.push_back(at.item());
-  }
-  Result<Access> access = Access::restore(records);
-  ANCHOR_ASSERT(access.has_value(), "the records are those of a valid state");
-  store.access_ = *std::move(access);
-  return store;
-}
-
 // --- Transactions, and the work of large commands -----------------------------------------------
 
 CommandResult Store::transact(const Transaction& transaction,

@@ -46,9 +46,6 @@ class Store : public StoreState {
   // Has the effect of the command with kv::raise_to_lowest_level() if the level is below
   // kLowestLevel, and none otherwise. It is for states that are not replicated yet.
   void raise_to_lowest_level();
-  // Returns this state at `level`, or at its own if that is lower. It serves only to write a
-  // snapshot for older programs. Requires: `level` is at least kLastPlainLevel.
-  Store lowered_to(std::uint64_t level) const;
   // Returns the digest that this state would have if there had never been a dictionary.
   std::uint64_t digest_before_compression() const;
 

@@ -103,9 +103,6 @@ constexpr std::uint64_t level_of(Capability capability) {
   return 8;
 }
 
-// The last level whose snapshots have only plain values.
-inline constexpr std::uint64_t kLastPlainLevel = level_of(Capability::kCompression) - 1;
-
 constexpr bool level_has(std::uint64_t level, Capability capability) {
   return level >= level_of(capability);
 }

@@ -26,12 +26,22 @@ Compare value_is(CompareOperator how, Bytes with, std::optional<KeyRange> range 
   return {"a", CompareTarget::kValue, how, std::move(with), std::move(range)};
 }
 
+// Returns hashes of the keys, the history, the leases and the sessions, and the revisions.
+std::vector<std::uint64_t> contents_of(const Store& store) {
+  std::vector<std::uint64_t> parts{
+      store.revision().value(),        store.history().compacted().value(),
+      store.compaction().value(),      store.history().digest(),
+      store.leases().table().digest(), store.sessions().table().digest()};
+  for (auto at = store.tree().begin(); at.valid(); at.next()) parts.push_back(at.item()->hash());
+  return parts;
+}
+
 // Clients must not be able to tell a store that compresses from one that does not.
 class CompressedValues : public testing::Test {
  protected:
   void TearDown() override {
     EXPECT_EQ(store_.digest(), store_.recomputed_digest());
-    EXPECT_EQ(store_.lowered_to(5).digest(), plain_.digest());
+    EXPECT_EQ(contents_of(store_), contents_of(plain_));
     EXPECT_EQ(store_.size_bytes(), plain_.size_bytes());
     EXPECT_EQ(store_.plain_snapshot_bytes(), plain_.snapshot_bytes());
   }

@@ -18,6 +18,7 @@ namespace anchor::kv::etcd_level_test {
 namespace {
 
 using storage::put_of;
+using storage::raised;
 using enum Unmet::Reason;
 
 PutOperation put(std::string key, std::string_view value = "v") {
@@ -54,8 +55,9 @@ std::string viewed(const CommandResult& result, std::size_t at) {
   return text;
 }
 
+// The result is raised.
 Store through_snapshot(const Store& store) {
-  return storage::read_file(storage::file_of(storage::meta_at(5, 2), store)).value().store;
+  return storage::read_file(storage::file_of(storage::meta_at(5, 2), raised(store))).value().store;
 }
 
 // The keys a and b have the value 1 from the revisions 2 and 3 on.
@@ -294,7 +296,7 @@ TEST_F(EtcdLevel, LargestChangeAndAnswerFitIntoSnapshot) {
   large.want_previous = true;
   apply(all_of({large}));
   EXPECT_TRUE(part<PutResult>(apply(in_session(all_of({large}))), 0).previous);
-  EXPECT_EQ(through_snapshot(store_).digest(), store_.digest());
+  EXPECT_EQ(through_snapshot(store_).digest(), raised(store_).digest());
 }
 
 TEST_F(EtcdLevel, ReplyHoldsViewsOfAtMost64KiBTogether) {
@@ -376,7 +378,7 @@ TEST_F(EtcdLevel, ChosenIdIsUniqueWhileItsLeaseExists) {
   leased.lease = grant.id;
   apply(leased);
   EXPECT_EQ(store_.leases().key_count(grant.id), 1U);
-  EXPECT_EQ(through_snapshot(store_).digest(), store_.digest());
+  EXPECT_EQ(through_snapshot(store_).digest(), raised(store_).digest());
   EXPECT_EQ(apply(RevokeLease{grant.id}), CommandResult(LeaseRevoked{Revision(5), 1}));
   EXPECT_TRUE(is<LeaseGranted>(apply(grant)));
 }
@@ -417,7 +419,7 @@ TEST_F(EtcdLevel, CompactionKeepsStateAndChangesOfItsRevision) {
     EXPECT_EQ(store.view({}, Revision(3)).value().count(), 2U);
     EXPECT_EQ(store.find("a", Revision(2)).error().oldest, Revision(3));
     EXPECT_EQ(store.history()[0].revision, Revision(3));
-    EXPECT_EQ(store.recomputed_digest(), store_.digest());
+    EXPECT_EQ(raised(store).recomputed_digest(), raised(store_).digest());
   }
 }
 
@@ -459,7 +461,7 @@ TEST(LogIn, StandsForItsCallerUntilItExpires) {
     EXPECT_FALSE(store.logins().find(2, token_hash('t'), 19));
     EXPECT_EQ(store.apply(by(kBert, LogIn{token_hash('u'), 20, 30})), CommandResult(LoggedIn{2}));
     EXPECT_EQ(store.logins().table().size(), 1U);
-    EXPECT_EQ(through_snapshot(store).digest(), store.recomputed_digest());
+    EXPECT_EQ(through_snapshot(store).digest(), raised(store).recomputed_digest());
   }
 }
 

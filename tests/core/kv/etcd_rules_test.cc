@@ -114,16 +114,5 @@ TEST(EtcdRulesSetting, IsTheOnlyOneThatASnapshotMayLack) {
   EXPECT_FALSE(read_first(7, settings));
 }
 
-TEST_F(EtcdRules, StateForOlderProgramsLacksAddedRootRole) {
-  ASSERT_EQ(as_etcd(AddRole{"root"}), kDone);
-  const auto users = store_.access().users().size();
-  EXPECT_TRUE(store_.lowered_to(6).access().has_added_root_role());
-  store_ = store_.lowered_to(5);
-  const Result<Store> loaded = restored(store_.settings());
-  ASSERT_TRUE(loaded) << loaded.error().message;
-  EXPECT_EQ(loaded->access().users().size(), users);
-  EXPECT_EQ(store_.digest(), store_.recomputed_digest());
-}
-
 }  // namespace
 }  // namespace anchor::kv::etcd_rules_test

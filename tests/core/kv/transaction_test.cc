@@ -112,6 +112,7 @@ TEST(TransactionResult, LargestAnswerOfSessionFitsIntoSnapshot) {
     EXPECT_LE(encode_result(result).size(), kAnswerBytes);
     EXPECT_GT(encode_result(result).size(), kTransactionResultBytes - 2 * each);
 
+    store.raise_to_lowest_level();
     const auto read = storage::read_file(storage::file_of(storage::meta_at(5, 2), store));
     ASSERT_TRUE(read) << read.error().message;
     EXPECT_EQ(read->store.digest(), store.digest());

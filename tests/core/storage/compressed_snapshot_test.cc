@@ -45,15 +45,14 @@ TEST(CompressedSnapshot, RestartAfterRecompressionLeadsToSameStateAsNoRestart) {
   EXPECT_EQ(running.find("a", kv::Revision(2)).value()->copy_of_value(), json_value(1000));
 }
 
-TEST(CompressedSnapshot, IsSmallAndWithoutCompressionHasBytesOfLevelFive) {
+TEST(CompressedSnapshot, IsSmall) {
   kv::Store store = kv::compressing_store();
-  kv::Store plain = kv::at_level(5, {});
+  kv::Store plain = raised();
   for (std::uint64_t i = 0; i < 400; ++i) {
     const kv::Put put = kv::json_put("key/" + std::to_string(i % 150), i, 3000);
     store.apply(kv::compressed_for(store, put));
     plain.apply(put);
   }
-  EXPECT_TRUE(saved(store.lowered_to(5)) == saved(plain));
   EXPECT_LT(saved(store).size(), saved(plain).size() / 5);
   EXPECT_LE(saved(store).size(), store.snapshot_bytes());
   EXPECT_GE(saved(store).size(), store.snapshot_bytes() / 2);

@@ -52,16 +52,26 @@ kv::Store level_two() {
   return store;
 }
 
+// Expects that a snapshot of a format that is only read has this state, and returns the snapshot.
+Snapshot expect_state_in(const std::string& name, const kv::Store& store) {
+  Snapshot read =
+      read_file(Bytes::copy_of(file_text(codec::golden_path("snapshot", name)))).value();
+  EXPECT_EQ(read.store.digest(), store.digest()) << name;
+  EXPECT_EQ(read.store.recomputed_digest(), store.digest()) << name;
+  EXPECT_EQ(file_of(read.meta, raised(read.store)), file_of(read.meta, raised(store))) << name;
+  return read;
+}
+
 // The digest and the file are those of a version that knows only level 1.
 TEST(FeatureLevels, LevelOneHasRecordedDigestAndSnapshot) {
   const kv::Store store = after_writes({});
   EXPECT_EQ(store.digest(), 0x3eee21293d167722U);
-  codec::expect_golden("snapshot", "level_1", file_of(meta_at(9, 2), store));
+  expect_state_in("level_1", store);
 }
 
 TEST(FeatureLevels, LevelTwoHasRecordedDigestAndSnapshot) {
   EXPECT_EQ(level_two().digest(), 0x450148791083f444U);
-  codec::expect_golden("snapshot", "level_2", file_of(meta_at(9, 2), level_two()));
+  expect_state_in("level_2", level_two());
 }
 
 // The user dora of level_four_commands(), with her password.
@@ -133,7 +143,7 @@ TEST(FeatureLevels, LevelThreeHasRecordedResultsDigestAndSnapshot) {
   EXPECT_EQ(outcome.effects, "++---------------++--");
   EXPECT_EQ(outcome.results_checksum, 0x634e954dU);
   EXPECT_EQ(outcome.store.digest(), 0x4a9c2e753eb62fa4U);
-  codec::expect_golden("snapshot", "level_3", file_of(meta_at(9, 2), outcome.store));
+  expect_state_in("level_3", outcome.store);
 }
 
 TEST(FeatureLevels, LevelFourHasRecordedResultsDigestAndSnapshot) {
@@ -141,7 +151,7 @@ TEST(FeatureLevels, LevelFourHasRecordedResultsDigestAndSnapshot) {
   EXPECT_EQ(outcome.effects, "+++++++++--------++--");
   EXPECT_EQ(outcome.results_checksum, 0x2f867bc2U);
   EXPECT_EQ(outcome.store.digest(), 0x976de9c7092a326eU);
-  codec::expect_golden("snapshot", "level_4", file_of(meta_at(9, 2), outcome.store));
+  expect_state_in("level_4", outcome.store);
 }
 
 TEST(FeatureLevels, LevelFiveHasRecordedResultsDigestAndSnapshot) {
@@ -150,16 +160,12 @@ TEST(FeatureLevels, LevelFiveHasRecordedResultsDigestAndSnapshot) {
   EXPECT_EQ(outcome.results_checksum, 0x46ae535bU);
   EXPECT_EQ(outcome.store.digest(), 0x9b12a57d47070c4eU);
 
-  SnapshotMeta meta = meta_at(9, 2);
-  raft::Configuration members = *meta.configuration;
+  raft::Configuration members = *meta_at(9, 2).configuration;
   members.accepts_hosts = true;
   members.members.back().join_token = 99;
   members.members.back().number = 77;
   members.members.back().urls = {{"https://b:1"}, {"https://b:2"}};
-  meta.configuration = std::make_shared<const raft::Configuration>(members);
-  const Bytes file = file_of(meta, outcome.store);
-  codec::expect_golden("snapshot", "level_5", file);
-  EXPECT_EQ(read_file(file).value().store.digest(), outcome.store.digest());
+  EXPECT_EQ(*expect_state_in("level_5", outcome.store).meta.configuration, members);
 }
 
 TEST(FeatureLevels, LevelFiveHasRecordedRefusals) {
@@ -200,8 +206,7 @@ TEST(FeatureLevels, LevelFiveHasRecordedSnapshotWithImportedLease) {
   kv::Store::Restorer restorer(
       {kv::Revision(1), kv::Revision(1), leases.next_id(), kv::SessionId(1), {.feature_level = 5}});
   ASSERT_TRUE(restorer.add_lease(leases.table().tree().begin().item()));
-  codec::expect_golden("snapshot", "level_5_imported_lease",
-                       file_of(meta_at(9, 2), restorer.finish().value()));
+  expect_state_in("level_5_imported_lease", restorer.finish().value());
 }
 
 TEST(FeatureLevels, TimeOfCommandChangesNeitherResultNorDigest) {
@@ -281,7 +286,6 @@ TEST(FeatureLevels, LevelSevenDiffersFromSixOnlyInItsNumberWhileLoginsHaveRoom) 
   EXPECT_EQ(outcome.results_checksum, 0xa17b813dU);
   EXPECT_EQ(outcome.store.digest(), 0xcff8bb6e1a52424dU);
   codec::expect_golden("snapshot", "level_7", file_of(meta_at(9, 2), outcome.store));
-  codec::expect_golden("snapshot", "level_6", file_of(meta_at(9, 2), outcome.store.lowered_to(6)));
 }
 
 // Logs in, and returns which of the first logins remain, as in "-++-".
@@ -317,8 +321,19 @@ TEST(FeatureLevels, FromLevelSevenFullTableDropsExpiredLoginsAndThenThoseOfLarge
   EXPECT_EQ(restored.digest(), seven.digest());
 }
 
+TEST(FeatureLevels, OfflineRaiseEqualsCommandAndLeavesHigherLevelsAlone) {
+  for (std::uint64_t level = 2; level <= kv::kFeatureLevel; ++level) {
+    kv::Store store = Outcome(level).store;
+    const kv::Store offline = raised(store);
+    if (level < kv::kLowestLevel)
+      store.apply(by_server(kv::ChangeSettings{kv::raise_to_lowest_level()}));
+    EXPECT_EQ(offline.digest(), store.digest()) << level;
+    EXPECT_EQ(offline.settings().compresses(), level >= kv::kLowestLevel);
+  }
+}
+
 TEST(FeatureLevels, SnapshotKeepsUsersRolesAndOwners) {
-  kv::Store store = level_two();
+  kv::Store store = raised(level_two());
   // These roles fill several blocks.
   for (int i = 0; i < 10; ++i) {
     const kv::Role role{std::to_string(i), {}, {kv::KeyRange::of_prefix(std::string(16'000, 'k'))}};

@@ -8,15 +8,15 @@
 #include "core/kv/store/store_restorer.h"
 #include "tests/core/storage/snapshots.h"
 
-// A history with several kept trees, in memory and in the snapshots of feature level 4.
+// A history with several kept trees, in memory and in snapshots.
 namespace anchor::storage::long_history_test {
 namespace {
 
 using Keys = std::map<std::string, std::string>;
 
-kv::Store store_at_level_4(std::uint64_t history_bytes) {
-  kv::Store store;
-  store.apply(kv::ChangeSettings{{{"feature_level", 4}, {"history_bytes", history_bytes}}});
+kv::Store store_with_history(std::uint64_t history_bytes) {
+  kv::Store store = raised();
+  store.apply(kv::ChangeSettings{{{"history_bytes", history_bytes}}});
   return store;
 }
 
@@ -41,7 +41,7 @@ void expect_state(const kv::Store& store, kv::Revision at, const Keys& expected)
 }
 
 TEST(LongHistory, EveryPastStateIsReadBeforeAndAfterSnapshot) {
-  kv::Store store = store_at_level_4(64 << 10);
+  kv::Store store = store_with_history(64 << 10);
   std::map<kv::Revision, Keys> states;
   Keys keys;
   Random random(1);
@@ -67,11 +67,11 @@ TEST(LongHistory, EveryPastStateIsReadBeforeAndAfterSnapshot) {
 }
 
 TEST(LongHistory, SnapshotHasEachValueOnce) {
-  kv::Store store = store_at_level_4(64 << 20);
+  kv::Store store = store_with_history(64 << 20);
   for (int i = 0; i < 100; ++i) put(store, std::to_string(i % 50), std::string(10'000, 'v'));
   const auto size = static_cast<double>(file_of(meta_at(9, 2), store).size());
   EXPECT_NEAR(size, 100 * 10'000, 30'000);
-  EXPECT_NEAR(size, static_cast<double>(store.snapshot_bytes()), 10'000);
+  EXPECT_NEAR(size, static_cast<double>(store.snapshot_bytes()), 20'000);
 }
 
 TEST(LongHistory, RestoreRefusesUndosThatDoNotFitKeys) {
@@ -91,7 +91,7 @@ TEST(LongHistory, RestoreRefusesUndosThatDoNotFitKeys) {
 }
 
 TEST(LongHistory, CompactionFreesMemoryInSteps) {
-  kv::Store store = store_at_level_4(1 << 20);
+  kv::Store store = store_with_history(1 << 20);
   // Memory that the copy shares is not freed, so the copy has only the first changes.
   kv::Store copy;
   for (int i = 0; i < 20'000; ++i) {

@@ -123,11 +123,19 @@ TEST(Recovery, SalvageKnowsOfEntriesThatNeverArrived) {
   EXPECT_TRUE(salvaged(2, 2).damage.back().contains("not caught up"));
 }
 
+// Formats before 5 have no second copy of it.
+TEST(Recovery, RefusesDamagedListOfMembers) {
+  StoredMember stored = member_of(state_of(4));
+  stored.membership = Bytes::copy_of("damaged");
+  EXPECT_TRUE(mentions(error_of(stored), "the list of members is damaged"));
+}
+
 // --- With snapshots -----------------------------------------------------------------------------
 
 // Saves a snapshot of a store with one key.
 void save_snapshot(sim::VirtualFiles& files, raft::LogPosition position) {
   kv::Store store;
+  store.raise_to_lowest_level();
   store.apply(kv::Put{"a", {}, kv::Always{}});
   const raft::Configuration members =
       raft::founding_configuration({{raft::ServerId("n1"), raft::Incarnation(0), "a:1", "a:2"}});

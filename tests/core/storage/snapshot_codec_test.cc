@@ -8,6 +8,12 @@
 #include <utility>
 #include <vector>
 
+#include "core/codec/frame.h"
+#include "core/kv/types/item_codec.h"
+#include "core/storage/snapshot_directory.h"
+#include "core/storage/snapshot_receive.h"
+#include "proto/snapshot.capnp.h"
+#include "sim/world/virtual_files.h"
 #include "tests/core/codec/damaged_bytes.h"
 #include "tests/core/codec/golden.h"
 #include "tests/core/kv/commands.h"
@@ -18,8 +24,7 @@ namespace anchor::storage::snapshot_codec_test {
 namespace {
 
 // Returns a store whose items have different values in all fields.
-kv::Store small_store() {
-  kv::Store store;
+kv::Store small_store(kv::Store store = raised()) {
   store.apply(put_of("a key", "first"));
   store.apply(put_of("another", ""));
   store.apply(put_of("a key", "a value"));
@@ -48,6 +53,7 @@ void expect_same(const kv::Store& a, const kv::Store& b) {
 RC_GTEST_PROP(Snapshot, RoundTripsHistorySessionsAndSettings, ()) {
   kv::Store store;
   for (const kv::Command& command : kv::draw_commands()) store.apply(command);
+  store.raise_to_lowest_level();
   const auto read = read_file(file_of(meta_at(9, 2), store));
   RC_ASSERT(read.has_value());
   RC_ASSERT(read->store.digest() == store.digest());
@@ -61,6 +67,7 @@ RC_GTEST_PROP(Snapshot, RoundTripsMetadataAndStore,
                const raft::LogPosition& position, const raft::SharedConfiguration& configuration)) {
   kv::Store store;
   for (const kv::Command& command : commands) store.apply(command);
+  store.raise_to_lowest_level();
   const SnapshotMeta meta{.cluster_id = cluster_id,
                           .position = position,
                           .configuration_index = position.index,
@@ -84,9 +91,9 @@ TEST(Snapshot, RoundTripsAllFieldsOfItems) {
 }
 
 TEST(Snapshot, RoundTripsEmptyStore) {
-  const auto read = read_file(file_of(meta_at(1, 1), {}));
+  const auto read = read_file(file_of(meta_at(1, 1), raised()));
   ASSERT_TRUE(read) << read.error().message;
-  expect_same(read->store, {});
+  expect_same(read->store, raised());
 }
 
 TEST(Snapshot, RestoredStoreBehavesLikeOriginal) {
@@ -102,7 +109,7 @@ TEST(Snapshot, RestoredStoreBehavesLikeOriginal) {
 }
 
 TEST(Snapshot, ExcludesWritesDuringSave) {
-  kv::Store store = store_of(3, 70'000);
+  kv::Store store = store_of(3, kBlockValueBytes);
   const Bytes before = file_of(meta_at(9, 2), store);
   SnapshotWriter writer(meta_at(9, 2), store);
   std::vector<Bytes> frames;
@@ -114,7 +121,7 @@ TEST(Snapshot, ExcludesWritesDuringSave) {
 }
 
 TEST(Snapshot, FrameSizeIsLimited) {
-  kv::Store store;
+  kv::Store store = raised();
   for (std::size_t i = 0; i < 3000; ++i) store.apply(put_of("key" + std::to_string(i), "value"));
   store.apply(put_of(std::string(kv::kKeyBytes, 'x'), std::string(kv::kValueBytes, 'y')));
   const std::vector<Bytes> frames = frames_of(meta_at(9, 2), store);
@@ -141,16 +148,20 @@ RC_GTEST_PROP(Snapshot, CanBeReadInPiecesOfAnySize, ()) {
 
 // --- The format ---------------------------------------------------------------------------------
 
-TEST(Snapshot, MatchesGoldenFiles) {
-  codec::expect_golden("snapshot", "empty", file_of(meta_at(1, 1), {}));
-  codec::expect_golden("snapshot", "few_keys", file_of(meta_at(9, 2), small_store()));
+Bytes golden_file(const std::string& name) {
+  return Bytes::copy_of(file_text(codec::golden_path("snapshot", name)));
+}
+
+TEST(Snapshot, FirstFormatIsRead) {
+  expect_same(read_file(golden_file("empty")).value().store, {});
+  expect_same(read_file(golden_file("few_keys")).value().store, small_store({}));
 }
 
 // The two stores reach the same state through different writes, so their trees differ in shape.
 // Their histories are compacted.
 TEST(Snapshot, EqualStatesGiveEqualBytes) {
   const auto store_after = [](const std::string& prefix_of_what_goes) {
-    kv::Store store;
+    kv::Store store = raised();
     const auto number = [](std::size_t i) { return std::to_string(1000 + i); };
     for (std::size_t i = 0; i < 200; ++i) store.apply(put_of("k" + number(i), "v"));
     for (std::size_t i = 0; i < 300; ++i) {
@@ -166,7 +177,7 @@ TEST(Snapshot, EqualStatesGiveEqualBytes) {
 }
 
 TEST(SnapshotFile, WriterReaderAndFooterAgree) {
-  const kv::Store store = store_of(3, 70'000);
+  const kv::Store store = store_of(3, kBlockValueBytes);
   SnapshotWriter writer(meta_at(9, 2), store);
   while (writer.next()) {
   }
@@ -213,10 +224,28 @@ TEST(SnapshotFile, RefusesFooterOfAnotherSnapshot) {
   }));
 }
 
+TEST(SnapshotFile, OlderFormatsAreScannedAndReceivedAsTheyAre) {
+  for (const char* name : {"level_1", "level_3", "level_4", "level_5"}) {
+    const Bytes bytes = golden_file(name);
+    const SnapshotFile file = read_file(bytes).value().file;
+    SnapshotScan scan;
+    ASSERT_TRUE(scan.take(bytes.view())) << name;
+    EXPECT_EQ(scan.finish().value().file, file);
+
+    sim::VirtualFiles files;
+    SnapshotReceive receive(files, kClusterId, file);
+    ASSERT_EQ(receive.write(0, bytes.view()), true);
+    while (!receive.step().value()) {
+    }
+    EXPECT_EQ(read_snapshot(files, file.position, 0, bytes.size()).value(), bytes) << name;
+  }
+}
+
 // --- Damage -------------------------------------------------------------------------------------
 
 TEST(Snapshot, IsRefusedWhenTruncatedOrDamaged) {
   EXPECT_TRUE(codec::refuses_all_damage(file_of(meta_at(9, 2), small_store()), read_file));
+  EXPECT_TRUE(codec::refuses_all_damage(golden_file("few_keys"), read_file));
 }
 
 TEST(Snapshot, IsRefusedWithTrailingBytes) {
@@ -226,8 +255,8 @@ TEST(Snapshot, IsRefusedWithTrailingBytes) {
 }
 
 TEST(Snapshot, IsRefusedWithMissingOrRepeatedFrame) {
-  const std::vector<Bytes> frames = frames_of(meta_at(9, 2), store_of(3, 70'000));
-  ASSERT_EQ(frames.size(), 8U);  // a block for each item and each change
+  const std::vector<Bytes> frames = frames_of(meta_at(9, 2), store_of(3, kBlockValueBytes));
+  ASSERT_EQ(frames.size(), 7U);  // with blocks for the rules, for each item and for the changes
   for (std::size_t i = 0; i < frames.size(); ++i) {
     std::vector<Bytes> without = frames;
     without.erase(without.begin() + static_cast<std::ptrdiff_t>(i));
@@ -240,7 +269,7 @@ TEST(Snapshot, IsRefusedWithMissingOrRepeatedFrame) {
 
 TEST(Snapshot, IsRefusedWithReorderedFrames) {
   std::vector<std::size_t> order = {0, 1, 2, 3, 4};
-  const std::vector<Bytes> frames = frames_of(meta_at(9, 2), store_of(3, 70'000));
+  const std::vector<Bytes> frames = frames_of(meta_at(9, 2), store_of(3, kBlockValueBytes));
   while (std::ranges::next_permutation(order).found) {
     std::vector<Bytes> reordered;
     for (const std::size_t i : order) reordered.push_back(frames[i]);
@@ -252,13 +281,13 @@ TEST(Snapshot, IsRefusedWithReorderedFrames) {
 
 // Each frame is valid and in the right place, but one is from another snapshot.
 TEST(Snapshot, IsRefusedWithFrameOfAnotherSnapshot) {
-  const std::vector<Bytes> frames = frames_of(meta_at(9, 2), store_of(3, 70'000));
+  const std::vector<Bytes> frames = frames_of(meta_at(9, 2), store_of(3, kBlockValueBytes));
   const std::vector<std::vector<Bytes>> others = {
-      frames_of(meta_at(9, 2, raft::ClusterId(8)), store_of(3, 70'000)),
-      frames_of(meta_at(8, 2), store_of(3, 70'000)),
-      frames_of(meta_at(9, 3), store_of(3, 70'000)),
+      frames_of(meta_at(9, 2, raft::ClusterId(8)), store_of(3, kBlockValueBytes)),
+      frames_of(meta_at(8, 2), store_of(3, kBlockValueBytes)),
+      frames_of(meta_at(9, 3), store_of(3, kBlockValueBytes)),
       // The same cluster and position, but another state: two replicas have diverged.
-      frames_of(meta_at(9, 2), store_of(3, 70'001)),
+      frames_of(meta_at(9, 2), store_of(3, kBlockValueBytes + 1)),
   };
   for (const std::vector<Bytes>& other : others) {
     ASSERT_EQ(other.size(), frames.size());
@@ -332,11 +361,19 @@ TEST(Snapshot, InconsistentHeaderIsRefused) {
 }
 
 TEST(Snapshot, InvalidItemIsRefused) {
-  const auto taken = [](std::vector<kv::ItemRef> items) {
+  // Returns whether a block of the formats 3 to 5 is taken with these items.
+  const auto taken = [](const std::vector<kv::ItemRef>& items) {
     SnapshotReader reader;
     EXPECT_TRUE(take(reader, header_of(1, 5)));
-    return take(reader, SnapshotBlock{.ordinal = 0, .content = SnapshotItems{std::move(items)}})
-        .has_value();
+    std::size_t bytes = codec::kSmallBodyBytes;
+    for (const kv::ItemRef& item : items) bytes += kv::written_bytes(*item);
+    const Bytes block = codec::encode_frame<proto::SnapshotFrame>(bytes, [&](auto frame) {
+      frame.setClusterId(kClusterId.value());
+      frame.setIndex(9);
+      frame.setTerm(2);
+      kv::write_items(frame.initBlock().initItems(static_cast<unsigned>(items.size())), items);
+    });
+    return reader.take(block.view()).has_value();
   };
   EXPECT_TRUE(taken({item_of("a", 2, 5, 2), item_of("b", 3, 3, 1)}));
   EXPECT_FALSE(taken({item_of("b", 2, 5, 2), item_of("a", 3, 3, 1)}));

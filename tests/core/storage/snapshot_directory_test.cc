@@ -293,13 +293,13 @@ TEST(FailingDisk, EndsSaveWithError) {
   const std::uint64_t operations = operations_until_success([](std::uint64_t succeeding) {
     VirtualFiles files;
     files.fail_after(succeeding);
-    SnapshotSave save(files, meta_at(9, 2), store_of(2, 70'000));
+    SnapshotSave save(files, meta_at(9, 2), store_of(2, kBlockValueBytes));
     while (true) {
       const auto step = save.step();
       if (!step || *step) return step.has_value();
     }
   });
-  // Create the file; write the header, two blocks of items, two blocks of changes and the footer;
+  // Create the file; write the header, the rules, two blocks of items, the changes and the footer;
   // sync, rename, sync the directory.
   EXPECT_EQ(operations, 10U);
 }

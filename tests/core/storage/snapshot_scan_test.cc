@@ -42,7 +42,7 @@ RC_GTEST_PROP(SnapshotScan, DetectsChangedByte, ()) {
 }
 
 TEST(SnapshotScan, DetectsMissingAndRepeatedFrames) {
-  const std::vector<Bytes> frames = frames_of(meta_at(9, 2), store_of(3, 64 << 10));
+  const std::vector<Bytes> frames = frames_of(meta_at(9, 2), store_of(3, kBlockValueBytes));
   ASSERT_GE(frames.size(), 5U);
   for (std::size_t i = 0; i < frames.size(); ++i) {
     std::vector<Bytes> fewer = frames;

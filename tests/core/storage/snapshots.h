@@ -32,11 +32,19 @@ inline kv::Put put_of(std::string key, std::string_view value) {
   return {.key = std::move(key), .value = Bytes::copy_of(value), .condition = kv::Always{}};
 }
 
-// Returns a store with the keys "a", "b" and so on, or from `first_key` on. A value of 64 KiB fills
-// a block.
+// Returns the store at a level of which snapshots are written.
+inline kv::Store raised(kv::Store store = {}) {
+  store.raise_to_lowest_level();
+  return store;
+}
+
+// A value of this size fills a block.
+inline constexpr std::size_t kBlockValueBytes = kSnapshotRecordBytes;
+
+// Returns a store with the keys "a", "b" and so on, or from `first_key` on.
 inline kv::Store store_of(std::size_t key_count, std::size_t value_bytes = 5,
                           char first_key = 'a') {
-  kv::Store store;
+  kv::Store store = raised();
   for (std::size_t i = 0; i < key_count; ++i) {
     const char letter = static_cast<char>(static_cast<std::size_t>(first_key) + i);
     store.apply(put_of(std::string(1, letter), std::string(value_bytes, letter)));
@@ -67,9 +75,9 @@ inline Result<Snapshot> read_file(const Bytes& file) {
   return reader.finish();
 }
 
-// Saves a whole snapshot. Requires: the disk does not fail.
+// Saves a whole snapshot of the raised store. Requires: the disk does not fail.
 inline SnapshotFile save(SnapshotFiles& files, const SnapshotMeta& meta, const kv::Store& store) {
-  SnapshotSave save(files, meta, store);
+  SnapshotSave save(files, meta, raised(store));
   while (true) {
     const auto step = save.step();
     ANCHOR_ASSERT(step.has_value(), step.error().message);
