@@ -7,6 +7,7 @@
 #include "core/base/crc32c.h"
 #include "io/etcd/bolt_writer.h"
 #include "io/import/etcd_database.h"
+#include "tests/paths.h"
 
 namespace anchor::io {
 namespace {
@@ -227,6 +228,21 @@ TEST(EtcdDatabase, RecordOfBumpedRevisionIsNoKey) {
   ASSERT_TRUE(read_etcd(*Bolt::open(bytes), keys));
   EXPECT_EQ(keys.keys().size(), 1U);
   EXPECT_EQ(keys.to_store()->revision(), kv::Revision(100));
+}
+
+TEST(EtcdDatabase, OwnFileOfLevel5IsReadWholeAndRaisedWithoutCompression) {
+  const std::string bytes = file_text(source_path("tests/samples/anchor-level-5.db"));
+  KeySet keys(KeySet::Renaming{});
+  ASSERT_TRUE(read_etcd(*Bolt::open(bytes), keys));
+  kv::Settings settings = keys.origin().value().settings;
+  kv::Store store = keys.to_store(settings).value();
+  EXPECT_EQ(store.digest(), 0x461b46018ffa356dU) << "as version 0.5.0 reads it";
+
+  store.raise_to_lowest_level();
+  settings.feature_level = kv::kLowestLevel;
+  EXPECT_EQ(keys.to_store(settings).value().digest(), store.digest());
+  EXPECT_FALSE(keys.to_store().value().settings().compresses());
+  EXPECT_TRUE(keys.to_store_with_exactly(settings).value().settings().compresses());
 }
 
 }  // namespace
