@@ -1,8 +1,10 @@
 #pragma once
 
 #include <expected>
+#include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/base/bytes.h"
@@ -13,9 +15,28 @@
 #include "core/storage/log_replay.h"
 #include "core/storage/snapshot_directory.h"
 #include "core/storage/snapshot_files.h"
-#include "core/storage/stored_records.h"
 
 namespace anchor::storage {
+
+struct StoredRecord {
+  raft::Index index;
+  Bytes bytes;
+};
+
+// Receives a record. An error ends the reading.
+using TakeRecord = std::function<Result<void>(const StoredRecord&)>;
+// Reads the records of a log, which may be larger than the memory, one at a time and in the order
+// in which they are stored. Returns the first error. May be called repeatedly.
+using ReadRecords = std::function<Result<void>(const TakeRecord&)>;
+
+inline ReadRecords records_in_memory(std::vector<StoredRecord> records) {
+  return [records = std::move(records)](const TakeRecord& take) -> Result<void> {
+    for (const StoredRecord& record : records) {
+      if (Result<void> taken = take(record); !taken) return taken;
+    }
+    return {};
+  };
+}
 
 // No incomplete commit (StoredMember::last_commit_torn) had more bytes of entries.
 inline constexpr std::uint64_t kTornBytesMost = 4 << 20;

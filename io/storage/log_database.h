@@ -3,7 +3,9 @@
 // The buckets and keys of raft.db (docs/reference/data-format.md). LogStore decides when they are
 // written.
 
+#include <algorithm>
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <filesystem>
 #include <map>
@@ -104,5 +106,38 @@ Result<void> put_changes(const LmdbTransaction& transaction, const wal::Changes&
 Result<void> replace_records(const LmdbBucket& logs, const std::map<raft::Index, Bytes>& records);
 // Removes the entries from `from` on, the last one first.
 Result<void> truncate(const LmdbBucket& logs, raft::Index from);
+
+// The records at the beginning of raft.db that a snapshot has made obsolete. There may be gigabytes
+// of them, and removing them together would delay every write and vote behind it. So transactions
+// remove them in steps: more than they append, since the file would grow otherwise.
+class ObsoleteRecords {
+ public:
+  // What a transaction has appended.
+  struct Appended {
+    std::size_t count = 0;
+    std::uint64_t bytes = 0;
+  };
+
+  // `stored` is the value of kDiscardedKey.
+  ObsoleteRecords(raft::ClusterId cluster_id, raft::Index stored)
+      : cluster_id_(cluster_id), last_(stored), stored_(stored) {}
+
+  // Records up to this index are obsolete.
+  raft::Index last() const { return last_; }
+  void add(raft::Index last) { last_ = std::max(last_, last); }
+  // Gives up all records, for a snapshot at `index` that they do not lead to.
+  Result<void> add_all(const LmdbTransaction& transaction, raft::Index index);
+
+  // Notes which records are obsolete, and removes a part of them.
+  Result<void> remove_some(const LmdbTransaction& transaction, Appended appended);
+
+ private:
+  raft::ClusterId cluster_id_;
+  raft::Index last_;
+  raft::Index stored_;
+  raft::Index removed_;  // the records up to here are known to be gone
+  Appended owed_{};      // since the last step of the removal
+  std::uint64_t large_removed_ = 0;
+};
 
 }  // namespace anchor::io::db

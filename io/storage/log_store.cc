@@ -13,7 +13,6 @@
 #include "core/base/assert.h"
 #include "core/storage/recovery.h"
 #include "io/storage/lmdb_check.h"
-#include "io/storage/log_database.h"
 
 namespace anchor::io {
 namespace {
@@ -29,8 +28,8 @@ raft::Index last_index_after(raft::Index last, std::span<const raft::Entry> entr
   return last;
 }
 
-ObsoleteRecords::Appended appended_by(std::span<const raft::PersistBatch> batches) {
-  ObsoleteRecords::Appended appended;
+db::ObsoleteRecords::Appended appended_by(std::span<const raft::PersistBatch> batches) {
+  db::ObsoleteRecords::Appended appended;
   for (const raft::PersistBatch& batch : batches) {
     appended.count += batch.entries.size();
     for (const raft::Entry& entry : batch.entries) appended.bytes += raft::entry_bytes(entry);
@@ -41,7 +40,7 @@ ObsoleteRecords::Appended appended_by(std::span<const raft::PersistBatch> batche
 // Returns whether a commit to the database costs less than writing the entries twice. It needs a
 // second sync and about ten pages of the tree, and the records of small entries cost more time
 // than their bytes: they are cheaper on the write-ahead file's thread.
-bool skips_write_ahead(const ObsoleteRecords::Appended& appended) {
+bool skips_write_ahead(const db::ObsoleteRecords::Appended& appended) {
   constexpr std::uint64_t kLeastBytes = 64 << 10;
   constexpr std::uint64_t kLeastEntryBytes = 2 << 10;
   return appended.bytes >= std::max(kLeastBytes, appended.count * kLeastEntryBytes);
@@ -75,7 +74,7 @@ raft::FeatureNote in_writable_format(raft::FeatureNote note) {
 // Stores what a start has found out, together with its new boot.
 Result<void> put_recovered(const LmdbTransaction& transaction,
                            const storage::RecoveredMember& member, const repair::Mends& mends,
-                           ObsoleteRecords& obsolete) {
+                           db::ObsoleteRecords& obsolete) {
   const codec::StableState stable = storage::stable_state_of(member.raft);
   Result<void> done = db::replace_records(transaction.bucket(db::kLogs), mends.records);
   if (done && mends.discarded > raft::Index()) {
@@ -106,7 +105,7 @@ Result<OpenedLogStore> make_member(const DataDirectory& directory, codec::Stable
 }  // namespace
 
 LogStore::LogStore(std::string directory, Lmdb database, File database_file, HardStateCopy copy,
-                   ObsoleteRecords obsolete, const raft::Recovered& recovered)
+                   db::ObsoleteRecords obsolete, const raft::Recovered& recovered)
     : directory_(std::move(directory)),
       cluster_id_(recovered.cluster_id),
       database_(std::move(database)),
@@ -151,7 +150,7 @@ Result<OpenedLogStore> LogStore::count_start(const DataDirectory& directory, Loa
   // converts an older format, whose files are all valid in the newer one.
   member.raft.features = in_writable_format(member.raft.features);
   const codec::StableState stable = storage::stable_state_of(member.raft);
-  ObsoleteRecords obsolete(stable.cluster_id, loaded.discarded_index);
+  db::ObsoleteRecords obsolete(stable.cluster_id, loaded.discarded_index);
   const Result<void> counted =
       database->update([&](const LmdbTransaction& transaction) -> Result<void> {
         // The file's last commit may never have been synced. This makes it durable.
@@ -298,7 +297,7 @@ Result<void> LogStore::update(const Lmdb::Body& body) {
 }
 
 Result<void> LogStore::write(std::span<const raft::PersistBatch> batches) {
-  const ObsoleteRecords::Appended appended = appended_by(batches);
+  const db::ObsoleteRecords::Appended appended = appended_by(batches);
   const auto began = std::chrono::steady_clock::now();
   Result<void> written =
       write_ahead_ ? write_ahead_or_not(batches, syncs_slowly_ || !skips_write_ahead(appended))
@@ -395,7 +394,7 @@ Result<void> LogStore::rewrite(std::span<const raft::PersistBatch> batches) {
     if (!last) return break_on_error(std::unexpected(last.error()));
     note = last->note.retired();
   }
-  obsolete_ = ObsoleteRecords(cluster_id_, {});
+  obsolete_ = db::ObsoleteRecords(cluster_id_, {});
   cut_ = last_index_ = whole.compact_to.value();
   Result<void> done = db::write_new_database(directory_, stable, [&](const auto& transaction) {
     Result<void> put = db::put_changes(transaction, {}, note);

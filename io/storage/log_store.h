@@ -22,8 +22,8 @@
 #include "io/storage/hard_state_copy.h"
 #include "io/storage/lmdb.h"
 #include "io/storage/lmdb_check.h"
+#include "io/storage/log_database.h"
 #include "io/storage/member_loading.h"
-#include "io/storage/obsolete_records.h"
 #include "io/storage/removed_file.h"
 #include "io/storage/smaller_copy.h"
 #include "io/storage/write_ahead_file.h"
@@ -115,7 +115,7 @@ class LogStore {
   };
 
   LogStore(std::string directory, Lmdb database, File database_file, HardStateCopy copy,
-           ObsoleteRecords obsolete, const raft::Recovered& recovered);
+           db::ObsoleteRecords obsolete, const raft::Recovered& recovered);
 
   Result<void> update(const Lmdb::Body& body);
   Result<void> write_log(std::span<const raft::PersistBatch> batches);
@@ -158,7 +158,7 @@ class LogStore {
   HardStateCopy copy_;
   codec::StableState stable_;  // as stored in both copies
   raft::Index last_index_;
-  ObsoleteRecords obsolete_;
+  db::ObsoleteRecords obsolete_;
   // Of the committed batches. `obsolete_` and the database learn them from the write-ahead file.
   std::atomic<raft::Index> cut_;
   std::atomic<raft::Index> committed_;
