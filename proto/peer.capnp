@@ -13,8 +13,7 @@ struct Hello {
   boot @4 :UInt64;
   # The address for connections from other servers, "host:port".
   address @5 :Text;
-  # The state at the start of the process (ServerStart in core/raft/types/message.h). Zero if
-  # the server's version does not send it.
+  # The state at the start of the process (ServerStart in core/raft/types/message.h).
   startNumber @6 :UInt64;
   startTerm @7 :UInt64;
   startIndex @8 :UInt64;
@@ -22,11 +21,11 @@ struct Hello {
   featureLevel @9 :UInt64 = 1;
   # The server's peer port refuses plain connections.
   requiresTls @10 :Bool;
-  # The server implements Peer.report.
+  # Always true. Version 0.5.0 calls Peer.report only then.
   makesReports @11 :Bool;
   # At the start of the process, its log may have been shorter than before.
   logEndUnknown @12 :Bool;
-  # The server knows heartbeats and pings, and accepts a second connection for them.
+  # Always true. Version 0.5.0 sends heartbeats and pings only then.
   takesHeartbeats @13 :Bool;
 }
 
@@ -58,11 +57,10 @@ interface Gate {
   join @2 (request :Data) -> (reply :Data);
 
   # Asks for data that a damaged member lacks (core/repair/repair_messages.h). `staysOpen`: the next
-  # question may use this connection. Versions up to 0.4.0 close it within two seconds.
+  # question may use this connection. Only a refusal, or a server that is too old, lacks it.
   repair @3 (question :Data) -> (answer :Data, staysOpen :Bool);
 
-  # Asks what the server has in its directory (core/discovery/standing.h). The release 1ac75ca lacks
-  # this method.
+  # Asks what the server has in its directory (core/discovery/standing.h).
   standing @4 () -> (standing :Data);
 }
 
@@ -71,7 +69,7 @@ interface Peer {
   # that the sender can limit the calls in flight.
   #
   # With `mayWait`, the receiver may keep the call open for any time, to return its replies to
-  # AppendEntries in it. `waitedUs` is that time. Older servers ignore `mayWait` and never set it.
+  # AppendEntries in it. `waitedUs` is that time.
   deliver @0 (frames :List(Data), mayWait :Bool) -> (replies :List(Data), waitedUs :UInt64);
 
   # Returns the bodies of the receiver's /status, /members, /readyz and /events, and its own part
@@ -81,7 +79,6 @@ interface Peer {
     -> (status :Text, members :Text, readiness :Text, events :Text, passwords :Data, clients :Text,
         backups :Text);
 
-  # Returns a part of the receiver's condensed record (io/peer/peer_records.h). Versions up to 0.4.0
-  # lack this method.
+  # Returns a part of the receiver's condensed record (io/peer/peer_records.h).
   record @2 (fromMs :UInt64, untilMs :UInt64, offset :UInt64) -> (state :UInt8, bytes :Data);
 }

@@ -15,6 +15,8 @@ std::optional<std::string> objection_to_force(raft::ClusterId cluster_id,
                                               const raft::ServerId& self, const Standing& other) {
   if (other == Standing(OtherStanding::kForcing))
     return "is about to become a new cluster too. Let only one server do so";
+  if (other == Standing(OtherStanding::kTooOld))
+    return "runs a version older than 0.5.0, and its cluster may still work. Stop it first";
   const auto* member = std::get_if<MemberStanding>(&other);
   if (member == nullptr) return std::nullopt;
   if (is_successor(member->cluster_id, cluster_id)) {

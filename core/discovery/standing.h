@@ -8,6 +8,7 @@
 
 #include "core/discovery/founding.h"
 #include "core/discovery/takeover_room.h"
+#include "core/kv/types/capabilities.h"
 #include "core/raft/types/configuration.h"
 
 // What a server tells any other about itself. A server asks for that before it makes a cluster from
@@ -50,7 +51,7 @@ struct EtcdHoldings {
   std::uint64_t last_member_change = 0;
   // The digest of the data, if a restore has written the directory and no etcd has changed it.
   std::optional<std::uint64_t> restored_digest{};
-  // Version 0.4.0 does not report these two.
+  // Only a server that is too old lacks it.
   std::optional<EtcdLogEnd> log_end{};
   DataSize size{};
 
@@ -81,7 +82,7 @@ struct EtcdStanding {
   // Set if the newest database, which may be larger than this server's, must fit it.
   std::optional<DataRoom> room{};
   // The newest feature level that the server knows. Version 0.5.0 does not report it.
-  std::uint64_t feature_level = 7;
+  std::uint64_t feature_level = kv::kOldestPeerLevel;
 
   friend bool operator==(const EtcdStanding&, const EtcdStanding&) = default;
 };
@@ -95,7 +96,13 @@ struct MemberStanding {
   friend bool operator==(const MemberStanding&, const MemberStanding&) = default;
 };
 
-enum class OtherStanding : std::uint8_t { kEmpty, kDamaged, kForcing };
+// No server sends kTooOld: the server that asks concludes it from the answer.
+enum class OtherStanding : std::uint8_t { kEmpty, kDamaged, kForcing, kTooOld };
+
+// Continues the name of a server below kv::kOldestPeerLevel.
+inline constexpr const char* kIsTooOld =
+    "runs a version older than 0.5.0, which cannot work with a version after 0.5.0: upgrade it to "
+    "0.5.0 first, or stop all servers and start them with the newest version";
 
 using Standing = std::variant<EtcdStanding, MemberStanding, OtherStanding>;
 

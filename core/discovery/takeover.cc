@@ -182,6 +182,7 @@ std::string Takeover::trouble_with(const EtcdMember& voter) const {
   if (answer == answers_.end()) return named(voter) + " has not answered yet";
   if (!answer->second)
     return named(voter) + " does not run anchor yet (" + answer->second.error().message + ")";
+  if (*answer->second == Standing(OtherStanding::kTooOld)) return named(voter) + " " + kIsTooOld;
   if (std::holds_alternative<EtcdStanding>(*answer->second))
     return named(voter) + " has the directory of another member, or of another cluster";
   if (const auto* member = std::get_if<MemberStanding>(&*answer->second)) {

@@ -44,13 +44,7 @@ void Doubt::begin_round(Instant now) {
 }
 
 void Doubt::ask(Question& question) const {
-  const raft::LogPosition after = end_of(visited_);
-  question.tail = {after, term_};
-  // For take_from_release(). Committed entries continue this log if its last entry is among them.
-  constexpr std::uint64_t kEntries = 32;
-  question.hole = {.first = is_committed() ? after.index.next() : after.index,
-                   .last = after.index + kEntries,
-                   .committed = true};
+  question.tail = {end_of(visited_), term_};
 }
 
 // Appends those entries that continue the log. Returns whether the commit may have had more.
@@ -70,12 +64,12 @@ bool Doubt::extend(const std::vector<raft::Entry>& entries) {
 
 bool Doubt::take(const Answer& answer) {
   ANCHOR_ASSERT(answer.refusal.empty());
+  if (!answer.tail) return false;
   // What an earlier leader counts may have been truncated since.
-  const bool decides = answer.leads && answer.tail && answer.tail->term >= term_;
+  const bool decides = answer.leads && answer.tail->term >= term_;
   if (decides || !answer.leads) acknowledged_ = std::max(acknowledged_, answer.acknowledged);
   if (!answer.leads) note_committed(answer.acknowledged);
-  if (decides || (answer.leads && !answer.tail)) counted_ = answer.acknowledged;
-  if (!answer.tail) return take_from_release(answer);
+  if (decides) counted_ = answer.acknowledged;
 
   const std::size_t before = visited_.entries.size();
   if (!wanted_) wanted_ = answer.tail->end;
@@ -85,21 +79,6 @@ bool Doubt::take(const Answer& answer) {
     return visited_.entries.size() > before;
   heard_all_of(answer.tail->from);
   return false;
-}
-
-// The release 1ac75ca gives only entries that it knows to be committed, so it never counts as
-// heard.
-bool Doubt::take_from_release(const Answer& answer) {
-  const raft::LogPosition after = end_of(visited_);
-  if (answer.entries.empty()) return false;
-  const raft::Entry& first = answer.entries.front();
-  const bool continues = is_committed() ? first.index == after.index.next()
-                                        : after == raft::LogPosition{first.index, first.term};
-  if (!continues) return false;
-  const bool wants_more = extend(answer.entries);
-  certain_end_ = end_of(visited_);
-  if (!wants_more) enough_ = certain_end_;
-  return wants_more;
 }
 
 void Doubt::note_committed(raft::Index acknowledged) {

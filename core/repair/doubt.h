@@ -90,12 +90,10 @@ class Doubt {
   };
 
   raft::LogPosition end_of(const Continuation& continuation) const;
-  bool is_committed() const { return end_of(visited_) == certain_end_; }
   raft::Index restored_end() const;
   void resume(raft::LogPosition after, const std::vector<raft::Entry>& entries);
   void keep_visited();
   bool extend(const std::vector<raft::Entry>& entries);
-  bool take_from_release(const Answer& answer);
   void note_committed(raft::Index acknowledged);
   void heard_all_of(const raft::Peer& member);
 
@@ -114,7 +112,7 @@ class Doubt {
   std::optional<raft::LogPosition> wanted_;
   // The same for a leader of this term or a later one, which has all that can be committed.
   std::optional<raft::LogPosition> enough_;
-  raft::LogPosition certain_end_;  // the last entry that was fetched as a committed one
+  raft::LogPosition certain_end_;  // of the last snapshot that was fetched
 
   // The highest entry that this member is known to have acknowledged, and the highest committed
   // one.

@@ -65,7 +65,7 @@ struct Question {
   // Asks for the part of this snapshot that begins at `offset`.
   std::optional<raft::SnapshotFile> snapshot{};
   std::uint64_t offset = 0;
-  // Takes the place of the hole. The release 1ac75ca ignores it.
+  // Takes the place of the hole, which version 0.5.0 sends beside it.
   std::optional<Tail> tail{};
 
   friend bool operator==(const Question&, const Question&) = default;

@@ -62,15 +62,13 @@ struct PeerHello {
   raft::Peer peer;
   raft::Boot boot;
   std::string address;  // where others reach the server, as it says
-  // How the server started (core/raft/upkeep/member_records.h); zero if an older version sent this.
+  // How the server started (core/raft/upkeep/member_records.h).
   std::uint64_t start_number = 0;
   raft::Term start_term;
   raft::Index start_index;
   std::uint64_t feature_level = 1;  // the newest that the server knows
   bool requires_tls = false;        // its peer port admits only certified servers
-  bool makes_reports = false;
   bool log_end_unknown = false;
-  bool takes_heartbeats = false;
 
   bool is_of_same_process(const PeerHello& other) const {
     return peer == other.peer && boot == other.boot && start_number == other.start_number;
@@ -85,6 +83,11 @@ struct PeerHello {
             .log_end_unknown = log_end_unknown};
   }
 };
+
+// The refusal that is ordinary during a bootstrap. The handshake has no kind for it, and version
+// 0.5.0 sends and expects these words.
+inline constexpr const char* kNotInClusterYet =
+    "the receiver is not in a cluster yet, or is being repaired";
 
 // Why a handshake is refused.
 struct PeerRefusal {
@@ -169,8 +172,8 @@ struct PeerReport {
   std::string readiness{};  // empty if the server is ready
   std::string events{};
   std::string passwords{};
-  std::string clients{};  // empty from older versions
-  std::string backups{};  // empty from older versions
+  std::string clients{};
+  std::string backups{};
 };
 
 class PeerReporter {
@@ -214,7 +217,7 @@ struct PeerContext {
   // Tells the transport that a member has connected.
   std::function<void(const PeerHello&)> welcomed{};
   // Servers that do not know this feature level are refused.
-  std::uint64_t required_level = 1;
+  std::uint64_t required_level = kv::kOldestPeerLevel;
   HandleCount open_handles{};
   // Each attempt to connect asks DNS again, since the peer may have moved.
   NameCache names{200ms};

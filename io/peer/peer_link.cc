@@ -68,7 +68,6 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
   bool plain() const { return gate_.stream().tls() == nullptr; }
   const Certificate* certificate() const { return gate_.stream().certificate(); }
   void give_up() { call_failed_->fulfill(); }
-  const PeerHello& welcome() const { return welcome_; }
   // The cluster's level may have risen since the handshake.
   bool knows_level() const { return welcome_.feature_level >= link_.context_.required_level; }
 
@@ -113,11 +112,6 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
   void ask_for_report(const PeerQuestion& question) {
     if (report_asked_) return;
     report_asked_ = steady_instant();
-    if (!welcome_.makes_reports) {
-      // A call without messages shows whether the peer answers.
-      return calls_.add(
-          peer_.deliverRequest().send().then([this](auto&&) { reported(std::nullopt); }));
-    }
     auto request = peer_.reportRequest();
     request.setFromEvent(question.from_event);
     request.setPasswordsDigest(question.passwords_digest);
@@ -135,25 +129,17 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
     request.setFromMs(question.from_ms);
     request.setUntilMs(question.until_ms);
     request.setOffset(question.offset);
-    const auto take = [this, question](const RecordPart& part) {
+    calls_.add(request.send().then([this, question](auto&& results) {
       awaits_record_ = false;
+      const auto bytes = results.getBytes().asChars();
+      const RecordPart part{RecordPart::State{results.getState()}, {bytes.begin(), bytes.end()}};
       const PeerContext& context = link_.context_;
       if (!context.closing) context.records->on_part(link_.peer_.name(), question, part);
-    };
-    calls_.add(request.send().then(
-        [take](capnp::Response<proto::Peer::RecordResults>&& results) {
-          const auto bytes = results.getBytes().asChars();
-          take({RecordPart::State{results.getState()}, std::string(bytes.begin(), bytes.end())});
-        },
-        [this, take](kj::Exception&& reason) {
-          if (reason.getType() != kj::Exception::Type::UNIMPLEMENTED)
-            return taskFailed(kj::mv(reason));
-          take({RecordPart::State::kOldVersion});
-        }));
+    }));
   }
 
  private:
-  void reported(const std::optional<PeerReport>& report) {
+  void reported(const PeerReport& report) {
     // All members ask each other for reports, so idle links are measured too.
     const Instant now = steady_instant();
     link_.traffic_.round_trips.add(now, now - *std::exchange(report_asked_, std::nullopt));
@@ -266,8 +252,7 @@ void PeerLink::end_backoff() {
 }
 
 kj::Promise<void> PeerLink::connect_once() {
-  // An older version would take a second connection for the replacement of the first.
-  if (first_ != nullptr && !first_->takes_heartbeats()) return kj::READY_NOW;
+  if (first_ != nullptr && !first_->connected()) return kj::READY_NOW;
   if (context_.is_shut) return shut_port_failure();
   kj::Timer& timer = context_.port.timer();
   return timer.timeoutAfter(to_kj(context_.options.connect_timeout), dial_peer(context_, address_))
@@ -289,7 +274,7 @@ void PeerLink::established(Connection& connection) {
   connection_ = &connection;
   was_connected_ = true;
   if (!queue_.empty()) mark_dirty();
-  if (first_ != nullptr || !takes_heartbeats()) return;
+  if (first_ != nullptr) return;
   if (for_heartbeats_) return for_heartbeats_->end_backoff();
   for_heartbeats_ = std::make_unique<PeerLink>(context_, peer_, address_, this);
 }
@@ -319,10 +304,6 @@ Duration PeerLink::next_backoff() {
   const Duration longest = backoff_;
   backoff_ = std::min(2 * backoff_, context_.options.backoff_max);
   return context_.random.between(longest / 2, longest + 1us);
-}
-
-bool PeerLink::takes_heartbeats() const {
-  return connection_ != nullptr && connection_->welcome().takes_heartbeats;
 }
 
 std::optional<Instant> PeerLink::unanswered_since() const {
@@ -365,7 +346,7 @@ bool PeerLink::should_overtake(const raft::MessageBody& body, std::size_t frame_
 
 void PeerLink::send(Bytes frame, const raft::MessageBody& body) {
   if (connection_ != nullptr && !connection_->knows_level()) return;
-  if (raft::is_heartbeat_or_ping(body) && !takes_heartbeats()) return;
+  if (raft::is_heartbeat_or_ping(body) && !connected()) return;
   if (should_overtake(body, frame.size())) return for_heartbeats_->send(std::move(frame), body);
   const bool replies = std::holds_alternative<raft::AppendAccepted>(body) ||
                        std::holds_alternative<raft::AppendRejected>(body);

@@ -31,8 +31,6 @@ class PeerLink final : private Flushable {
 
   const std::string& address() const { return address_; }
   bool connected() const { return connection_ != nullptr; }
-  // Returns whether the peer is connected, and knows heartbeats and pings.
-  bool takes_heartbeats() const;
   bool connected_without_tls() const;
   // Gives the connection up if this context revokes the peer's certificate.
   void end_if_revoked(const TlsContext& tls);
@@ -72,7 +70,7 @@ class PeerLink final : private Flushable {
   const raft::ServerId peer_;
   const std::string address_;
   const PeerLink* const first_;
-  std::unique_ptr<PeerLink> for_heartbeats_;  // null until a peer has offered that
+  std::unique_ptr<PeerLink> for_heartbeats_;  // null until the first connection
   PeerTraffic& traffic_ = context_.traffic[peer_];
 
   std::deque<Bytes> queue_;

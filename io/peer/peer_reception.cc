@@ -6,7 +6,6 @@
 #include <variant>
 
 #include "core/base/assert.h"
-#include "core/base/released_texts.h"
 #include "core/base/text.h"
 #include "core/codec/format_versions.h"
 #include "core/codec/founding_codec.h"
@@ -341,12 +340,17 @@ std::optional<PeerRefusal> PeerReception::objection(const PeerHello& hello,
                        "; this server uses version " + std::to_string(codec::kPeerProtocol)};
   }
   if (hello.peer.id.empty()) return PeerRefusal{"the handshake has no server id"};
-  std::string refusal = check_claim(hello.peer.id, hello.address, hello.feature_level);
+  // The handler must see a member of another cluster at any level, since one of the two clusters
+  // may have to stop (split_watch.h). It refuses that member.
+  const bool is_foreign =
+      context_.membership && hello.cluster_id != context_.membership->cluster_id;
+  std::string refusal = check_claim(hello.peer.id, hello.address,
+                                    is_foreign ? kv::kFeatureLevel : hello.feature_level);
   if (!refusal.empty()) {
     auto removed = names_no_server(*stream_) ? context_.handler.on_unrecorded(hello) : std::nullopt;
     return removed.value_or(PeerRefusal{std::move(refusal)});
   }
-  if (!context_.membership) return PeerRefusal{released_text::kNotInClusterYet};
+  if (!context_.membership) return PeerRefusal{kNotInClusterYet};
   return context_.handler.refuse(hello, receiver);
 }
 

@@ -24,11 +24,39 @@ kj::Promise<Bytes> ask_to_found(GateConnection& connection, const Bytes& message
   });
 }
 
+// Returns an error handler that yields `answer` if the other server's version lacks the method.
+auto if_unimplemented(Bytes answer) {
+  return [answer = std::move(answer)](kj::Exception&& reason) {
+    if (reason.getType() != kj::Exception::Type::UNIMPLEMENTED)
+      kj::throwFatalException(kj::mv(reason));
+    return answer;
+  };
+}
+
+// For the answer of a server that closes the connection of a damaged member. It has refused that
+// member, or else it is too old.
+Bytes as_refusal(const Bytes& answer) {
+  const auto decoded = repair::decode_answer(answer);
+  if (decoded && !decoded->refusal.empty()) return answer;
+  return repair::encode_answer({.refusal = std::string("it ") + kIsTooOld});
+}
+
+// A server that is too old must not count as silent, since its cluster may work. It lacks the
+// method, or does not report the end of etcd's log.
+Result<Standing> read_standing(const Bytes& answer) {
+  if (answer.empty()) return OtherStanding::kTooOld;
+  auto standing = codec::decode_standing(answer);
+  const auto* etcd = standing ? std::get_if<EtcdStanding>(&*standing) : nullptr;
+  if (etcd != nullptr && !etcd->holdings.log_end) return OtherStanding::kTooOld;
+  return standing;
+}
+
 kj::Promise<Bytes> ask_for_standing(GateConnection& connection, const Bytes& /*message*/) {
   return connection.gate().standingRequest().send().then(
       [](capnp::Response<proto::Gate::StandingResults>&& response) {
         return Bytes::copy_of(wire::as_view(response.getStanding()));
-      });
+      },
+      if_unimplemented({}));
 }
 
 kj::Promise<Bytes> ask_to_join(GateConnection& connection, const Bytes& message) {
@@ -152,6 +180,7 @@ std::vector<raft::ServerId> PeerTransport::peers_without_usages() const {
 }
 
 void PeerTransport::require_feature_level(std::uint64_t level) {
+  level = std::max(level, kv::kOldestPeerLevel);
   if (std::exchange(context_.required_level, level) == level) return;
   end_connections([level](const PeerHello& hello) { return hello.feature_level < level; });
 }
@@ -187,11 +216,6 @@ void PeerTransport::send(const raft::Message& message) {
 bool PeerTransport::connected(const raft::ServerId& peer) const {
   const auto link = links_.find(peer);
   return link != links_.end() && link->second->connected();
-}
-
-bool PeerTransport::answers_pings(const raft::ServerId& peer) const {
-  const auto link = links_.find(peer);
-  return link != links_.end() && link->second->takes_heartbeats();
 }
 
 const DurationHistogram* PeerTransport::round_trips(const raft::ServerId& peer) const {
@@ -230,11 +254,13 @@ void PeerTransport::call_repair(const std::string& address, Bytes message, Durat
     connection.expect_large_answer();
     auto request = connection.gate().repairRequest();
     request.setQuestion(wire::as_data(question.view()));
-    return request.send().then([this, address, &connection](auto&& response) {
-      if (response.getStaysOpen())
-        kept_ = KeptConnection{address, uv_now(context_.port.loop()), kj::addRef(connection)};
-      return Bytes::copy_of(wire::as_view(response.getAnswer()));
-    });
+    const auto answered = [this, address, &connection](auto&& response) {
+      Bytes answer = Bytes::copy_of(wire::as_view(response.getAnswer()));
+      if (!response.getStaysOpen()) return as_refusal(answer);
+      kept_ = KeptConnection{address, uv_now(context_.port.loop()), kj::addRef(connection)};
+      return answer;
+    };
+    return request.send().then(kj::cp(answered), if_unimplemented(as_refusal({})));
   };
   call(address, std::move(message), timeout, std::move(answered), ask);
 }
@@ -251,7 +277,7 @@ kj::Own<GateConnection> PeerTransport::take_kept(const std::string& address) {
 void PeerTransport::call_standing(const std::string& address, Duration timeout,
                                   std::function<void(Result<Standing>)> answered) {
   const auto decode = [answered = std::move(answered)](const Result<Bytes>& answer) {
-    answered(answer ? codec::decode_standing(*answer) : std::unexpected(answer.error()));
+    answered(answer.and_then(read_standing));
   };
   call(address, Bytes(), timeout, decode, ask_for_standing, /*while_shut=*/true);
 }

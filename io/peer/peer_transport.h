@@ -66,7 +66,8 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   // Returns whether a server that this one has dialled has ever presented such a certificate.
   bool has_dialled_without_usages() const { return context_.has_dialled_without_usages; }
 
-  // Stops all messages from and to servers that do not know this feature level.
+  // Stops all messages from and to servers that do not know this feature level. Those below
+  // kv::kOldestPeerLevel are always refused.
   void require_feature_level(std::uint64_t level);
 
   // Sets who this server is, and where others reach it. Call only once.
@@ -83,8 +84,6 @@ class PeerTransport final : private Flushable, private kj::TaskSet::ErrorHandler
   void send(const raft::Message& message);
   // Returns whether the peer is connected, so that messages leave without delay.
   bool connected(const raft::ServerId& peer) const;
-  // Returns whether the peer is connected, and its version knows heartbeats and pings.
-  bool answers_pings(const raft::ServerId& peer) const;
   // Returns how long messages took until the peer acknowledged them; null if it is not a peer.
   const DurationHistogram* round_trips(const raft::ServerId& peer) const;
   // As in PeerLink.

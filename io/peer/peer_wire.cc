@@ -115,10 +115,11 @@ void write_hello(const PeerMembership& membership, proto::Hello::Builder hello) 
   hello.setStartTerm(membership.start.term.value());
   hello.setFeatureLevel(membership.start.feature_level);
   hello.setRequiresTls(membership.requires_tls);
-  hello.setMakesReports(true);
-  hello.setTakesHeartbeats(true);
   hello.setStartIndex(membership.start.last_index.value());
   hello.setLogEndUnknown(membership.start.log_end_unknown);
+  // Version 0.5.0 reads these two.
+  hello.setMakesReports(true);
+  hello.setTakesHeartbeats(true);
 }
 
 PeerHello read_hello(proto::Hello::Reader hello) {
@@ -133,9 +134,7 @@ PeerHello read_hello(proto::Hello::Reader hello) {
           .start_index = raft::Index(hello.getStartIndex()),
           .feature_level = hello.getFeatureLevel(),
           .requires_tls = hello.getRequiresTls(),
-          .makes_reports = hello.getMakesReports(),
-          .log_end_unknown = hello.getLogEndUnknown(),
-          .takes_heartbeats = hello.getTakesHeartbeats()};
+          .log_end_unknown = hello.getLogEndUnknown()};
 }
 
 proto::StartRefusal as_proto(raft::StartRefusal::Kind kind) {
@@ -211,6 +210,7 @@ std::optional<std::string> recorded_address(const PeerContext& context, const Kj
 std::string level_mismatch(const PeerContext& context, const raft::ServerId& id,
                            std::uint64_t level) {
   if (level >= context.required_level) return {};
+  if (level < kv::kOldestPeerLevel) return "the server " + in_quotes(id.name()) + " " + kIsTooOld;
   return "the cluster uses feature level " + std::to_string(context.required_level) +
          ", but the server " + in_quotes(id.name()) + " knows only level " + std::to_string(level) +
          ": upgrade that server. For servers that cannot be upgraded, create a cluster with "

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/released_texts.h"
 #include "core/codec/founding_codec.h"
 #include "core/codec/joining_codec.h"
 #include "core/raft/inspect/peer_checks.h"
@@ -132,8 +131,8 @@ std::optional<io::PeerRefusal> PeerAdmission::refuse(const io::PeerHello& hello,
   const std::string& peer = hello.peer.id.name();
   const auto decided = raft::refuse_hello(node_->raft(), hello.cluster_id, receiver, hello.start());
   if (!decided) {
-    // This server may have to connect to the address. Older versions do not send it.
-    if (hello.address.empty() || io::check_dialled_address(hello.address)) return std::nullopt;
+    // This server may have to connect to the address.
+    if (io::check_dialled_address(hello.address)) return std::nullopt;
     return io::PeerRefusal{peer + " advertises an address to which other servers cannot connect"};
   }
   io::PeerRefusal refusal{decided->reason};
@@ -292,8 +291,7 @@ void PeerAdmission::take_successor(const std::string& address) {
 
 void PeerAdmission::on_refused(const raft::ServerId& peer, const std::string& reason) {
   const std::string message = peer.name() + " refuses messages from this server: " + reason;
-  if (!released_text::says_not_in_cluster_yet(reason))
-    return peer_failures_.warn_once(peer.name(), message);
+  if (reason != io::kNotInClusterYet) return peer_failures_.warn_once(peer.name(), message);
   peer_failures_.failed(peer.name(), message, now());
 }
 

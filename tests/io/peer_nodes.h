@@ -29,7 +29,7 @@ inline raft::ServerId id(const std::string& name) {
 
 // Returns the membership of a server in its first boot.
 inline PeerMembership membership_of(const std::string& name) {
-  return {kCluster, {{id(name), {}}, raft::Boot(1), 0, {}, {}}, name + ":1"};
+  return {kCluster, {{id(name), {}}, raft::Boot(1), 0, {}, {}, kv::kFeatureLevel}, name + ":1"};
 }
 
 // A server that records everything that its transport reports.
@@ -106,11 +106,13 @@ class Node final : public PeerTransportHandler {
             .boot = boot,
             .number = 7,
             .term = raft::Term(3),
-            .last_index = raft::Index(11)};
+            .last_index = raft::Index(11),
+            .feature_level = level};
   }
 
   raft::Peer self;
   raft::Boot boot = raft::Boot(1);
+  std::uint64_t level = kv::kOldestPeerLevel;
   std::map<std::string, std::string> recorded;  // addresses, by id
   PeerTransport transport;
   const std::uint64_t* turn = nullptr;  // the loop's current turn

@@ -114,7 +114,7 @@ TEST_F(PeerTls, RefusesCertificateOfAnotherServerInBothDirections) {
 TEST_F(PeerTls, JoinRequestMustMatchCertificateAndFeatureLevel) {
   Node& a = start_secure("a");
   Node& b = start_secure("b");
-  b.transport.require_feature_level(2);
+  b.transport.require_feature_level(8);
   const auto expect_refusal = [&](const JoinRequest& request, std::string_view text) {
     std::vector<std::string> reasons;
     a.transport.call_join(
@@ -124,10 +124,11 @@ TEST_F(PeerTls, JoinRequestMustMatchCertificateAndFeatureLevel) {
         });
     expect_report(reasons, text);
   };
-  expect_refusal({{}, raft::AddServer{id("c"), "a:1", "a:2", 1}, 2}, "not for 'c'");
-  expect_refusal({{}, raft::MoveServer{b.self, "a:1", "a:2"}, 2}, "not for 'b'");
-  expect_refusal({{}, raft::AddServer{id("a"), "c:1", "c:2", 1}, 2}, "another host");
-  expect_refusal({{}, raft::AddServer{id("a"), "a:1", "a:2", 1}, 1}, "knows only level 1");
+  expect_refusal({{}, raft::AddServer{id("c"), "a:1", "a:2", 1}, 8}, "not for 'c'");
+  expect_refusal({{}, raft::MoveServer{b.self, "a:1", "a:2"}, 8}, "not for 'b'");
+  expect_refusal({{}, raft::AddServer{id("a"), "c:1", "c:2", 1}, 8}, "another host");
+  expect_refusal({{}, raft::AddServer{id("a"), "a:1", "a:2", 1}, 7}, "knows only level 7");
+  expect_refusal({{}, raft::AddServer{id("a"), "a:1", "a:2", 1}, 6}, "to 0.5.0 first");
   EXPECT_TRUE(b.joining.empty());
 }
 
@@ -190,7 +191,7 @@ TEST_F(HostCertificates, NeitherAddNorMoveTheirServer) {
   const auto expect_refusal = [&](const raft::AdminRequest& request, std::string_view text) {
     std::vector<std::string> reasons;
     a.transport.call_join(
-        b.address(), codec::encode_join_request({{}, request, 5}), 10s,
+        b.address(), codec::encode_join_request({{}, request, 7}), 10s,
         [&](const Result<Bytes>& reply) {
           reasons.push_back(
               std::get<NotNow>(codec::decode_join_reply(reply.value())->answer).reason);
@@ -208,10 +209,31 @@ TEST_F(PeerTls, RaisedFeatureLevelCutsOlderServerOff) {
   Node& old = start_member("old");
   Node& b = start_member("b");
   ASSERT_TRUE(connect(old, b) && connect(b, old));
-  b.transport.require_feature_level(2);
+  b.transport.require_feature_level(8);
   b.send(old, 1);
-  expect_report(old.refusals, "the cluster uses feature level 2");
+  expect_report(old.refusals, "the cluster uses feature level 8");
   EXPECT_TRUE(old.received.empty());
+}
+
+TEST_F(PeerTls, TooOldServerIsRefusedInBothDirectionsAtAnyLevel) {
+  Node& old = start("old");
+  old.level = kv::kOldestPeerLevel - 1;
+  old.transport.join_cluster(kCluster, old.start(), "old:1");
+  Node& b = start_member("b");
+  b.transport.require_feature_level(1);
+  introduce_all();
+  expect_report(b.cut_off, "'old' runs a version older than 0.5.0");
+  expect_report(old.refusals, "upgrade it to 0.5.0 first");
+  EXPECT_FALSE(b.transport.connected(old.self.id));
+  EXPECT_TRUE(b.connections.empty());
+}
+
+TEST_F(PeerTls, TooOldServerOfAnotherClusterReachesHandler) {
+  Node& old = start("old");
+  old.level = kv::kOldestPeerLevel - 1;
+  old.transport.join_cluster(raft::ClusterId(78), old.start(), "old:1");
+  old.transport.set_peers({{id("b"), start_member("b").address()}});
+  expect_report(old.refusals, "another cluster");
 }
 
 }  // namespace

@@ -39,7 +39,6 @@ struct Other {
   bool leads = false;
   std::uint64_t acknowledged = 0;
   std::uint64_t committed = 0;
-  bool released = false;
   std::optional<raft::SnapshotFile> snapshot{};  // replaces the entries that it covers
 };
 
@@ -77,7 +76,6 @@ class IncompleteCommit : public testing::Test {
         holdings.runs.push_back({index, index, Term(term)});
       holdings.runs.back().last = index;
     }
-    if (other.released) call.question.tail.reset();
     return answer(holdings, decode_question(encode_question(call.question)).value(), nullptr,
                   files_of_others_);
   }
@@ -298,14 +296,6 @@ TEST_F(IncompleteCommit, KnownLossOutlastsGracePeriod) {
   others_["n3"].log = {1, 1, 3};
   ASSERT_TRUE(run_until(61s));
   EXPECT_TRUE(mended().doubt->was_acknowledged);
-}
-
-TEST_F(IncompleteCommit, ReleasedMembersEndItOnlyByCommittingInLaterTerm) {
-  others_["n2"] = others_["n3"] = {.log = {1, 1, 3, 3}, .committed = 3, .released = true};
-  EXPECT_FALSE(run_until(20s));
-  others_["n2"] = {.log = {1, 1, 3, 3, 4}, .committed = 5, .released = true};
-  ASSERT_TRUE(run_until(21s));
-  EXPECT_EQ(fetched(), (Terms{3, 3}));
 }
 
 }  // namespace

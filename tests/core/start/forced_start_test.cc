@@ -38,6 +38,10 @@ TEST_F(FirstStartOfCopy, IsRefusedBesideLeaderOrQuorum) {
   EXPECT_TRUE(start_.take("b:1", old_).value_or("").contains("forms a quorum with b"));
 }
 
+TEST_F(FirstStartOfCopy, IsRefusedBesideServerThatIsTooOldToSayMore) {
+  EXPECT_TRUE(start_.take("b:1", OtherStanding::kTooOld).value_or("").contains("Stop it first"));
+}
+
 TEST_F(FirstStartOfCopy, IsRefusedBesideAnotherSuccessor) {
   EXPECT_TRUE(start_.take("b:1", MemberStanding{recovered_id(old_.cluster_id, 1)}));
   EXPECT_TRUE(start_.take("b:1", MemberStanding{successor_id(old_.cluster_id, 1)}));
