@@ -35,6 +35,12 @@ bool valid(const FoundingProposal& proposal) {
          std::ranges::adjacent_find(proposal.founders, not_ascending) == proposal.founders.end();
 }
 
+std::string low_level_refusal(const raft::ServerId& id, std::uint64_t level) {
+  return "no cluster is created below feature level " + std::to_string(kv::kLowestLevel) +
+         ", but " + id.name() + " asks for level " + std::to_string(level) +
+         ": start it without --feature-level, and with version 0.5.0 or later";
+}
+
 Founding::Founding(Options options, std::optional<FoundingProposal> accepted)
     : options_(std::move(options)),
       random_(options_.seed),
@@ -104,7 +110,8 @@ std::vector<raft::ServerId> Founding::seen_ids() const {
 FoundingReply Founding::answer(const FoundingRequest& request, Output& output) {
   if (const auto* from = std::get_if<FoundingHello>(&request)) {
     take_hello(*from, output);
-    return hello();
+    if (from->feature_level >= kv::kLowestLevel) return hello();
+    return FoundingRefused{low_level_refusal(from->founder.id, from->feature_level)};
   }
   if (const auto* proposal = std::get_if<FoundingProposal>(&request)) {
     return consider(*proposal, output);
@@ -129,6 +136,8 @@ FoundingReply Founding::consider(const FoundingProposal& proposal, Output& outpu
     return FoundingRefused{options_.self.id.name() + " expects " + std::to_string(options_.expect) +
                            " servers"};
   }
+  if (proposal.feature_level < kv::kLowestLevel)
+    return FoundingRefused{low_level_refusal(proposal.coordinator(), proposal.feature_level)};
   if (proposal.feature_level > options_.feature_level) {
     return FoundingRefused{options_.self.id.name() + " accepts feature levels up to " +
                            std::to_string(options_.feature_level)};
@@ -215,11 +224,6 @@ void Founding::take_hello(const FoundingHello& from, Output& output) {
                     options_.addresses.at(id),
                 output);
   }
-  if (options_.accepts_hosts && from.feature_level < options_.feature_level) {
-    return note(Subject::kAddress,
-                id.name() + " offers a feature level that does not accept certificates for hosts",
-                output);
-  }
   const auto before = seen_.find(id);
   const bool stayed = before != seen_.end() && before->second.hello.founder == from.founder;
   seen_[id] = {from, now_, stayed ? before->second.there_since : now_};
@@ -288,8 +292,25 @@ bool Founding::views_agree(Output& output) {
   });
 }
 
+// A server with too low a level may still join, so it gives up only when all founders prove to be
+// empty.
+bool Founding::levels_suffice(Output& output) {
+  if (options_.feature_level < kv::kLowestLevel) {
+    output.lacks_level = !held_ && seen_.size() + 1 >= options_.expect;
+    note(Subject::kView, low_level_refusal(options_.self.id, options_.feature_level), output);
+    return false;
+  }
+  for (const auto& [id, seen] : seen_) {
+    if (seen.hello.feature_level >= kv::kLowestLevel) continue;
+    note(Subject::kView, low_level_refusal(id, seen.hello.feature_level), output);
+    return false;
+  }
+  return true;
+}
+
 void Founding::propose_if_complete(Output& output) {
-  if (accepted_ || coordination_ || !views_agree(output) || held_) return;
+  if (accepted_ || coordination_ || !levels_suffice(output) || !views_agree(output) || held_)
+    return;
   if (!seen_.empty() && seen_.begin()->first < options_.self.id) return;
   FoundingProposal proposal{.cluster_id = raft::ClusterId(random_.next() | 1),
                             .founders = {options_.self},
@@ -298,8 +319,7 @@ void Founding::propose_if_complete(Output& output) {
   coordination_.emplace();
   for (const auto& [id, seen] : seen_) {
     proposal.founders.push_back(seen.hello.founder);
-    proposal.feature_level =
-        std::clamp<std::uint64_t>(seen.hello.feature_level, 1, proposal.feature_level);
+    proposal.feature_level = std::min(proposal.feature_level, seen.hello.feature_level);
     coordination_->accepted[id] = false;
   }
   for (const auto& [id, seen] : seen_) {

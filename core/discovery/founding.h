@@ -10,6 +10,7 @@
 
 #include "core/base/random.h"
 #include "core/base/time.h"
+#include "core/kv/types/capabilities.h"
 #include "core/raft/types/configuration.h"
 #include "core/raft/types/raft_types.h"
 
@@ -38,6 +39,8 @@ struct FoundingProposal {
   friend bool operator==(const FoundingProposal&, const FoundingProposal&) = default;
 };
 bool valid(const FoundingProposal& proposal);
+// Returns why a server with a level below kv::kLowestLevel creates no cluster, and what to do.
+std::string low_level_refusal(const raft::ServerId& id, std::uint64_t level);
 
 // Announces a server to others, with the servers that it has heard from.
 struct FoundingHello {
@@ -101,10 +104,10 @@ class Founding {
     // two proposals then have the same founders, so at most one is committed, however many servers
     // there are and whichever of them see each other.
     std::vector<raft::ServerId> founders{};
-    // The highest feature level at which this server creates a cluster.
-    std::uint64_t feature_level = 1;
-    // The cluster accepts certificates for hosts. All founders must agree, and none may then offer
-    // a lower feature level than this server.
+    // The highest feature level at which this server creates a cluster. Below kv::kLowestLevel, it
+    // only learns the outcome of a stored proposal, or that its cluster exists.
+    std::uint64_t feature_level = kv::kFeatureLevel;
+    // The cluster accepts certificates for hosts. All founders must agree.
     bool accepts_hosts = false;
     // A server with one of these ids counts only at this address.
     std::map<raft::ServerId, std::string> addresses{};
@@ -124,6 +127,8 @@ class Founding {
     std::optional<FoundingProposal> founded{};
     // Set if this server cannot be a founder: the reason, and what to do. The process then ends.
     std::optional<std::string> rejected{};
+    // The cluster would have to be created, but this server's level is too low. The process ends.
+    bool lacks_level = false;
     // Messages for the operator.
     std::vector<std::string> notes{};
   };
@@ -169,6 +174,7 @@ class Founding {
   void take_acceptance(const ProposalAccepted& acceptance, Output& output);
   void take_outcome(const OutcomeAnswer& answer, Output& output);
   void propose_if_complete(Output& output);
+  bool levels_suffice(Output& output);
   bool views_agree(Output& output);
   void note(Subject subject, std::string text, Output& output);
 

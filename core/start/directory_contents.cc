@@ -39,7 +39,6 @@ IntactMember summary_of(const raft::Recovered& recovered) {
           .knows_members = recovered.configuration() != nullptr,
           .accepts_hosts = accepts_hosts(recovered),
           .is_unused_copy = is_unused_copy(recovered),
-          .feature_level = recovered.features.level,
           .has_served = recovered.hard_state.term > kCopyStart.term};
 }
 

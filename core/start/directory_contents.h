@@ -37,7 +37,6 @@ struct IntactMember {
   bool accepts_hosts = false;
   // A restore or an import has written the directory, and no server has led with it.
   bool is_unused_copy = false;
-  std::uint64_t feature_level = kv::kFeatureLevel;
   // False until the member has taken part in an election. An unused copy never has.
   bool has_served = true;
 };

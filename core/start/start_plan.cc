@@ -22,10 +22,12 @@ Plan undecided(const Contents& contents, const Options& options, Plan plan) {
   return plan;
 }
 
-// Returns Plan::accepts_hosts for a cluster that this start creates.
-std::optional<bool> hosts_of_new_cluster(std::uint64_t feature_level) {
-  if (kv::level_has(feature_level, kv::Capability::kEtcdMembers)) return std::nullopt;
-  return false;
+bool has_low_level(const Options& options) {
+  return options.feature_level < kv::kLowestLevel;
+}
+
+Plan refuse_low_level(const Options& options) {
+  return refuse(kOptions, low_level_refusal(options.self.id, options.feature_level));
 }
 
 // etcd's --name is often the host's name, and only a label.
@@ -130,7 +132,10 @@ Plan plan_without_data(const Contents& contents, const Options& options) {
                       "/snapshots to 'anchorctl snapshot restore'. An empty directory starts a "
                       "cluster without data");
   }
-  return {{}, std::move(create), options.self.id, hosts_of_new_cluster(options.feature_level)};
+  // With peers, the cluster may exist, and this server may join it.
+  if (has_low_level(options) && create.options.expect == 1 && create.options.peers.empty())
+    return refuse_low_level(options);
+  return {{}, std::move(create), options.self.id};
 }
 
 // --- A member's files ---------------------------------------------------------------------------
@@ -161,8 +166,10 @@ Plan plan_intact(const IntactMember& member, const Contents& contents, const Opt
   }
   if (names_other_id(options, member.id)) return refuse_other_id(options, member.id);
   Plan plan{{kCountStart, kForgetRequests}, Resume{}, member.id, member.accepts_hosts};
-  if (member.is_unused_copy) plan.accepts_hosts = hosts_of_new_cluster(member.feature_level);
-  if (!plan.accepts_hosts) plan.steps.push_back(kStoreAcceptsHosts);
+  if (member.is_unused_copy) {
+    plan.accepts_hosts.reset();
+    plan.steps.push_back(kStoreAcceptsHosts);
+  }
   if (!contents.old_cluster || member.has_served) return plan;
   return with_old_cluster(std::move(plan), *contents.old_cluster, options);
 }
@@ -279,6 +286,7 @@ Plan plan_takeover(const EtcdData& data, const std::optional<TakeoverPlan>& mark
     return refuse_etcd_folder(options.dir +
                               "/member has the mark of another member: delete that file");
   }
+  if (has_low_level(options) && !marked && !is_learner(held)) return refuse_low_level(options);
   // A voter that refuses never answers, so no directory gets a mark. With a mark it is too late,
   // since the cluster may exist. A restore has no working etcd to return to, so it only has to
   // start.
@@ -375,6 +383,7 @@ Plan plan_beginning(const Contents& contents, const Options& options) {
 Plan plan_start(const Contents& contents, const Options& options) {
   using enum MemberStep;
   Plan plan = plan_beginning(contents, options);
+  if (has_low_level(options)) plan.member_steps.push_back(kIgnoreLevel);
   if (options.forgets_other_histories) plan.member_steps.push_back(kForgetOtherHistories);
   plan.member_steps.push_back(kRecordForce);
   if (options.as_etcd || contents.etcd_folder) plan.member_steps.push_back(kKeepEtcdOut);

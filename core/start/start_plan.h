@@ -61,6 +61,8 @@ enum class MemberStep : std::uint8_t {
   kKeepEtcdOut,
   // Adds the damage that the start has found to its history, and sets damaged snapshots aside.
   kRecordDamage,
+  // Writes only to the log that --feature-level is too low to have an effect.
+  kIgnoreLevel,
 };
 
 // --- What follows the steps ---

@@ -53,7 +53,6 @@ void AddressChange::register_address() {
 }
 
 raft::MemberUrls AddressChange::urls() const {
-  if (!node_.settings().has(kv::Capability::kEtcdMembers)) return {};
   return {io::texts_of(options_.advertise_peer_urls), io::texts_of(options_.advertise_client_urls)};
 }
 
@@ -121,8 +120,7 @@ void AddressChange::turn() {
   if (joiner_ && node_.removed()) joiner_->stop();
   if (sending_ || stopped_ || node_.removed()) return;
   const raft::State& state = node_.raft().state();
-  if (!compared_ && node_.settings().has(kv::Capability::kEtcdMembers) &&
-      node_.replica().data_age() && state.configuration().has(state.self)) {
+  if (!compared_ && node_.replica().data_age() && state.configuration().has(state.self)) {
     compared_ = true;
     return compare_with_record();
   }

@@ -32,7 +32,7 @@ class AddressChange {
  private:
   // Sends this member's addresses to the leader, whose answer has the current members.
   void send_addresses(const std::string& purpose, std::function<void()> registered);
-  // Returns the URLs to register, which need a feature level.
+  // Returns the URLs to register.
   raft::MemberUrls urls() const;
   void compare_with_record();
 

@@ -27,8 +27,8 @@ std::optional<std::uint64_t> stored_consistent_index(const std::filesystem::path
 kv::Settings settings_for(const Options& options, const io::KeySet& keys) {
   if (keys.origin()) {
     kv::Settings settings = keys.origin()->settings;
-    settings.feature_level =
-        std::max(settings.feature_level, kv::level_of(kv::Capability::kEtcdMembers));
+    if (settings.feature_level < kv::kLowestLevel)
+      kv::change(settings, kv::raise_to_lowest_level());
     return settings;
   }
   kv::Settings settings{.feature_level = kv::kFeatureLevel};

@@ -24,6 +24,7 @@ Result<io::OpenedLogStore> recover_in_place(const Options& options,
   self.id = data->id;
   self.incarnation = {};
   self.awaits_promotion = false;
+  data->state.raise_to_lowest_level();
   data->state.skip_ahead(io::kRecoveryGap);
   const auto kept = io::replace_state(directory, [&](const std::string& path) {
     const Result<void> written =

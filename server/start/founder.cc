@@ -94,6 +94,8 @@ void Founder::carry_out(Founding::Output output) {
   for (const std::string& note : output.notes) log().info("bootstrap: " + note);
   for (const Founding::Call& each : output.calls) call(each);
   if (output.rejected) exit_with(log(), kExitIdentity, *output.rejected);
+  if (output.lacks_level)
+    exit_with(log(), kExitUsage, low_level_refusal(self_, server().options.feature_level));
   if (!output.founded) return;
   over_ = true;
   founded_ = std::move(output.founded);

@@ -77,6 +77,11 @@ Result<void> carry_out(start::MemberStep step, io::OpenedLogStore& opened,
       note_damage(opened, server.history, server.log);
       io::give_up_damaged_snapshots(server.directory, opened);
       return {};
+    case kIgnoreLevel:
+      server.log.warn("--feature-level " + std::to_string(server.options.feature_level) +
+                      " is ignored: it applies only to new clusters, and is too low for them. "
+                      "Remove it");
+      return {};
   }
   std::unreachable();
 }
@@ -103,7 +108,7 @@ Result<io::OpenedLogStore> store_founder(const io::DataDirectory& directory, con
       raft::Entry{.index = raft::Index(2),
                   .term = raft::Term(1),
                   .payload = raft::Command{kv::encode_command(raise, Caller::server())}}};
-  // Servers that know only level 1 write only the first.
+  // An older version may have stored the proposal. At level 1, its founders wrote only the first.
   auto opened = io::LogStore::create(directory, initial,
                                      std::span(entries).first(proposal.feature_level > 1 ? 2 : 1),
                                      {proposal.feature_level, raft::Index()});
@@ -138,7 +143,7 @@ void prepare_member(ResumeMember& member, std::span<const start::MemberStep> ste
                     const PhaseContext& server) {
   io::OpenedLogStore& opened = member.opened;
   Log& log = server.log;
-  // Never zero, which stands for an older version without start numbers.
+  // Never zero, which stands for an unknown number.
   opened.recovered.start_number = fresh_seed() | 1;
   for (const start::MemberStep step : steps)
     exit_unless_stored(log, carry_out(step, opened, server));

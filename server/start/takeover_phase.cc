@@ -124,7 +124,8 @@ void TakeoverPhase::finish(const Takeover::Create& outcome) {
   lock_directory();
   log().info("all voters have answered, and this member has the newest database");
   log_notes();
-  const std::uint64_t level = std::max(level_, io::kFirstTakeoverLevel);
+  // A start with a mark goes on whatever --feature-level says.
+  const std::uint64_t level = std::max(level_, kv::kLowestLevel);
   opener_.open(
       [this, plan = outcome.plan, level] {
         return store_source(server().options, server().directory, std::move(data_), plan, level);

@@ -333,21 +333,56 @@ TEST(FoundingLevel, IsLowestOfFoundersEvenIfOneRestartsWithLowerLevel) {
     Founders founders(seed);
     for (const std::string& address : addresses) {
       founders.add(address.substr(0, 1), 3, addresses);
-      founders.restart_with_level(address, address == "b:1" ? 3 : 4);
+      founders.restart_with_level(address, address == "b:1" ? 7 : 8);
     }
     founders.run(seed % 25, 4);
     const auto& restarted = founders.server("c:1");
     const bool bound = restarted.accepted || restarted.member;
-    founders.restart_with_level("c:1", 2);
+    founders.restart_with_level("c:1", 6);
     founders.run(200);
     ASSERT_EQ(founders.member_count(), 3U) << seed;
     const FoundingProposal& founded = *restarted.member;
     for (const std::string& address : addresses)
       EXPECT_EQ(founders.server(address).member, founded);
-    EXPECT_TRUE(founded.feature_level == 2 || (bound && founded.feature_level == 3)) << seed;
+    EXPECT_TRUE(founded.feature_level == 6 || (bound && founded.feature_level == 7)) << seed;
     ++clusters_at[founded.feature_level];
   }
   EXPECT_EQ(clusters_at.size(), 2U);
+}
+
+TEST(FoundingLevel, FounderBelowLowestLevelIsAwaitedUntilItOffersMore) {
+  const std::vector<std::string> addresses{"a:1", "b:1", "c:1"};
+  for (const std::string& low : addresses) {
+    Founders founders(1);
+    for (const std::string& address : addresses) founders.add(address.substr(0, 1), 3, addresses);
+    founders.restart_with_level(low, 5);
+    founders.run(200);
+    EXPECT_EQ(founders.member_count(), 0U);
+    const std::string refusal = low_level_refusal(raft::ServerId(low.substr(0, 1)), 5);
+    for (const std::string& address : addresses)
+      EXPECT_EQ(std::ranges::count(founders.server(address).notes, refusal), 1) << address;
+    founders.restart_with_level(low, 6);
+    founders.run(200);
+    EXPECT_EQ(founders.member_count(), 3U);
+  }
+}
+
+TEST(FoundingLevel, LowProposalIsRefusedUnlessItIsStored) {
+  const FoundingProposal low{
+      raft::ClusterId(7), {{raft::ServerId("a"), "a:1", ""}, {raft::ServerId("b"), "b:1", ""}}, 4};
+  const Founding::Options options{.self = low.founders[1], .expect = 2, .feature_level = 4};
+  Founding::Output output;
+  EXPECT_EQ(std::get<FoundingRefused>(Founding(options, {}).answer(low, output)).reason,
+            low_level_refusal(low.coordinator(), 4));
+
+  Founding bound(options, low);
+  bound.answer(FoundingHello{low.founders[0]}, output);
+  EXPECT_FALSE(output.lacks_level);
+  OutcomeAnswer outcome{low.cluster_id, low.coordinator(), ProposalOutcome::kCommitted};
+  EXPECT_EQ(Founding(bound).replied("a:1", outcome).founded, low);
+  outcome.outcome = ProposalOutcome::kAborted;
+  bound.replied("a:1", outcome);
+  EXPECT_TRUE(bound.step(Instant(1ms)).lacks_level);
 }
 
 }  // namespace

@@ -41,6 +41,15 @@ const std::vector<Row> kTable{
     {"token",                                "",                "options: about to join"},
     {"token",                                "peers other-id",  "identity: directory of n1"},
     {"bad-token",                            "peers",           "storage: empty the directory"},
+    // --feature-level below the lowest
+    {"",                                     "low",             "options: without --feature-level"},
+    {"",                                     "low peers",       "lock token join"},
+    {"",                                     "low peers expect", "lock create"},
+    {"proposal",                             "low",             "lock create"},
+    {"db intact unused",                     "low",             "lock count forget hosts resume"},
+    {"db salvaged",                          "low force",       "lock force"},
+    {"folder data",                          "low etcd",        "options: without --feature-level"},
+    {"folder data open-mark",                "low etcd",        "take-over"},
     // A member
     {"db",                                   "",                "load-member"},
     {"hardstate",                            "",                "load-member"},
@@ -115,6 +124,7 @@ const std::vector<Row> kMemberSteps{
     {"",                                     "etcd",            "force keep-etcd-out damage"},
     {"folder open-mark db intact",           "",                "force keep-etcd-out damage"},
     {"db intact",                            "older-copies",    "histories force damage"},
+    {"db intact",                            "low",             "level force damage"},
 };
 // clang-format on
 
@@ -206,6 +216,7 @@ Plan plan_for(const Row& row) {
                     {"etcd", [&] { o.as_etcd = true; }},
                     {"force", [&] { o.as_etcd = o.force_new_cluster = true; }},
                     {"older-copies", [&] { o.forgets_other_histories = true; }},
+                    {"low", [&] { o.feature_level = kv::kLowestLevel - 1; }},
                     {"skip", [&] { o.skip_size_check = true; }}};
   meanings.merge(own_files(contents));
   meanings.merge(etcd_files(contents));
@@ -252,7 +263,7 @@ TEST(StartPlan, VoterTellsItsRoomUnlessItsCheckIsSkipped) {
 }
 
 TEST(StartPlan, EndsWithTheMembersSteps) {
-  constexpr std::array kNames{"histories ", "force ", "keep-etcd-out ", "damage "};
+  constexpr std::array kNames{"histories ", "force ", "keep-etcd-out ", "damage ", "level "};
   for (const Row& row : kMemberSteps) {
     std::string text;
     for (const MemberStep step : plan_for(row).member_steps)
