@@ -254,13 +254,13 @@ void PeerTransport::call_repair(const std::string& address, Bytes message, Durat
     connection.expect_large_answer();
     auto request = connection.gate().repairRequest();
     request.setQuestion(wire::as_data(question.view()));
-    const auto answered = [this, address, &connection](auto&& response) {
+    const auto take = [this, address, &connection](auto&& response) {
       Bytes answer = Bytes::copy_of(wire::as_view(response.getAnswer()));
       if (!response.getStaysOpen()) return as_refusal(answer);
       kept_ = KeptConnection{address, uv_now(context_.port.loop()), kj::addRef(connection)};
       return answer;
     };
-    return request.send().then(kj::cp(answered), if_unimplemented(as_refusal({})));
+    return request.send().then(kj::cp(take), if_unimplemented(as_refusal({})));
   };
   call(address, std::move(message), timeout, std::move(answered), ask);
 }
@@ -277,7 +277,7 @@ kj::Own<GateConnection> PeerTransport::take_kept(const std::string& address) {
 void PeerTransport::call_standing(const std::string& address, Duration timeout,
                                   std::function<void(Result<Standing>)> answered) {
   const auto decode = [answered = std::move(answered)](const Result<Bytes>& answer) {
-    answered(answer.and_then(read_standing));
+    answered(answer ? read_standing(*answer) : std::unexpected(answer.error()));
   };
   call(address, Bytes(), timeout, decode, ask_for_standing, /*while_shut=*/true);
 }
