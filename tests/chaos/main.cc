@@ -62,7 +62,7 @@ class Run {
                                      .test_options = false};
       endpoints.push_back(cluster_.add("n" + std::to_string(i + 1), setup).http());
     }
-    if (!cluster_.start(server_options("--feature-level", "1"))) {
+    if (!cluster_.start(server_options("--feature-level", "6"))) {
       violations_.push_back("the cluster did not start: " + nemesis_.mend());
     }
     if (violations_.empty()) keep_little_of_the_past(endpoints.front());
@@ -157,7 +157,7 @@ class Run {
     if (!answer || answer->status != 200) violations_.push_back("the settings cannot be changed");
   }
 
-  // Two thirds of the seeds test the newest formats. The others stay at level 1.
+  // Two thirds of the seeds test the newest formats. The others stay at level 6.
   void raise_feature_level(const cluster::Endpoint& server) {
     if (options_.seed % 3 == 0) return;
     std::cout << "feature level 8" << std::endl;

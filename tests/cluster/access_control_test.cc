@@ -398,21 +398,20 @@ TEST_F(AccessOnOneServer, EnablingNeedsRootAndConsentToPlainPeers) {
 
 TEST(FeatureLevel, IsNotRaisedWhileMemberIsDown) {
   Cluster cluster;
-  ASSERT_TRUE(cluster.start(kAtFirstLevel));
+  ASSERT_TRUE(cluster.start(kAtLowestLevel));
   Node& down = cluster.follower();
   down.kill();
   for (const Node* node : cluster.others(down)) {
     // After this read, the server has also seen the end of the member's connections.
     expect_ok(node->client(), "GET /auth");
-    const HttpAnswer refused = request_level(*node, 2);
+    const HttpAnswer refused = request_level(*node, 7);
     EXPECT_EQ(verdict(refused), "409 feature_level");
     EXPECT_TRUE(refused.body.contains(down.id() + " (not connected)")) << refused.body;
-    EXPECT_EQ(verdict(node->client(), "POST /auth/users/anna"), "409 feature_level");
   }
   down.start();
-  raise_feature_level(down);
-  EXPECT_EQ(expect_ok(cluster.leader().client(), "GET /auth").at("feature_level"), 2);
-  EXPECT_EQ(verdict(request_level(down, 1)), "409 feature_level");
+  raise_feature_level(down, 7);
+  EXPECT_EQ(expect_ok(cluster.leader().client(), "GET /auth").at("feature_level"), 7);
+  EXPECT_EQ(verdict(request_level(down, 6)), "409 feature_level");
 }
 
 // One server restarts from a snapshot in which access control is off, one from a snapshot in which

@@ -83,7 +83,7 @@ TEST_F(BackupAge, SurvivesRestartsDamageAndNewMembersUntilRetired) {
 
 TEST_F(BackupAge, IsShownAsTextAndChangesNeitherLogNorHealth) {
   Node& node = cluster_[0];
-  node.start({"--feature-level", "1", "--digest-interval", "1h"});
+  node.start({"--compression", "off", "--digest-interval", "1h"});
   ASSERT_TRUE(cluster_.wait_until_ready());
   ASSERT_EQ(node.put("/kv/a", "1")->status, 200);
   const json before = node.status().value();

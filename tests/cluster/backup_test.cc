@@ -114,7 +114,7 @@ TEST_F(BackupOfAServer, ContainsAllAcknowledgedWrites) {
   for (const std::string value : {"second", "third"}) {
     ASSERT_EQ(asked.put("/kv/a", value)->status, 200);
     const auto backup =
-        asked.request(HttpMethod::kGet, "/backup", {.header_lines = "Anchor-Feature-Level: 8\r\n"});
+asked.get("/backup");
     ASSERT_TRUE(backup);
     ASSERT_EQ(backup->status, 200) << backup->body;
     EXPECT_EQ(backup->header("Content-Type"), "application/octet-stream");
@@ -128,12 +128,10 @@ TEST_F(BackupOfAServer, ContainsAllAcknowledgedWrites) {
   }
 }
 
-TEST_F(BackupOfAServer, HasTheLevelOfAnOlderClientAlthoughANewerFileExists) {
-  const Node& asked = follower();
-  ASSERT_EQ(asked.request(HttpMethod::kPost, "/snapshot", {}).value().status, 200);
-  const auto backup =
-      asked.request(HttpMethod::kGet, "/backup", {.header_lines = "Anchor-Feature-Level: 6\r\n"});
-  EXPECT_EQ(read(backup.value()).value().store.settings().feature_level, 6U);
+TEST_F(BackupOfAServer, IsRefusedToClientThatCannotReadItsLevel) {
+  const auto backup = follower().request(HttpMethod::kGet, "/backup",
+                                         {.header_lines = "Anchor-Feature-Level: 6\r\n"});
+  EXPECT_EQ(backup.value().status, 409);
 }
 
 // The backup is larger than the output that a server buffers for a client.

@@ -168,15 +168,15 @@ TEST_F(CompressingCluster, ValuesSurviveRestartAndReachJoiningMember) {
   EXPECT_TRUE(cluster_.wait_until_equal());
 }
 
-TEST_F(CompressingCluster, RaisedLevelCompressesOldValuesWithoutRevisionsOrEvents) {
-  start({"--feature-level", "5"});
+TEST_F(CompressingCluster, SwitchingOnCompressesOldValuesWithoutRevisionsOrEvents) {
+  start({"--compression", "off"});
   ASSERT_TRUE(all_compress(0));
   const std::uint64_t before = revision();
   const std::string listed = cluster_[1].get("/kv/?prefix=")->body;
   HttpClient watch = cluster_[1].client();
   ASSERT_TRUE(watch.send(io::HttpMethod::kGet, "/watch?prefix=k/"));
   ASSERT_TRUE(watch.peek_until("\r\n\r\n"));
-  raise_feature_level(cluster_[0], 6);
+  expect_ok(cluster_[0].client(), "PUT /settings", R"({"compression": 1})");
   ASSERT_TRUE(all_compress(kKeys));
   EXPECT_EQ(revision(), before);
   EXPECT_TRUE(cluster_[1].get("/kv/?prefix=")->body == listed);

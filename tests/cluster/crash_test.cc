@@ -39,11 +39,11 @@ TEST(Crash, AcknowledgedWritesSurviveKillingLeaderAndThenAllServers) {
 
 // The level rises under load. The large values fill the write-ahead files, so that the kills come
 // before, during and after moves to the database.
-TEST(Crash, AcknowledgedWritesSurviveKillingAllServersAtLevel3) {
+TEST(Crash, AcknowledgedWritesSurviveKillingAllServersAfterRaise) {
   Cluster cluster;
-  ASSERT_TRUE(cluster.start(kAtFirstLevel));
+  ASSERT_TRUE(cluster.start(kAtLowestLevel));
   Load load(cluster);
-  raise_feature_level(cluster.leader(), 3);
+  raise_feature_level(cluster.leader(), 8);
   for (const int large_values : {0, 2, 7}) {
     ASSERT_TRUE(load.wait_for_acknowledged(100));
     for (int i = 0; i < large_values; ++i)

@@ -9,7 +9,7 @@
 #include "io/storage/log_database.h"
 #include "tests/cluster/harness/data_sample.h"
 #include "tests/cluster/harness/file_damage.h"
-#include "tests/cluster/harness/test_cluster.h"
+#include "tests/cluster/harness/sample_cluster.h"
 #include "tests/paths.h"
 
 namespace anchor::cluster::data_format_test {
@@ -40,13 +40,49 @@ TEST(DataFormat, ServerReadsAllDataOfEveryReleasedFormat) {
     node.access().authorization = sample.at("written").value("root", "");
     node.start();
     ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
-    const nlohmann::json& before = sample.at("found");
-    const nlohmann::json now = read_newest_sample(node, sample.at("written"));
-    EXPECT_EQ(without_new_fields(now, before), before);
+    expect_sample(node, sample.at("written"), sample.at("found"));
     expect_lock_is_held(node.client(), sample.at("written"));
   }
   EXPECT_GE(formats, 8);
 }
+
+class ReleasedCluster : public testing::TestWithParam<int> {
+ protected:
+  void expect_sample_on_all() {
+    ASSERT_TRUE(cluster_.wait_until_ready()) << cluster_[0].output();
+    for (const auto& node : cluster_.nodes()) {
+      if (node->runs()) expect_sample(*node, cluster_.written(), cluster_.found());
+    }
+  }
+
+  SampleCluster cluster_{GetParam()};
+};
+
+TEST_P(ReleasedCluster, OpensWholeAndIgnoresLowLevelOfItsUnit) {
+  ASSERT_TRUE(cluster_.start({"--feature-level", "1"})) << cluster_[0].output();
+  expect_sample_on_all();
+  for (const auto& node : cluster_.nodes()) {
+    EXPECT_TRUE(node->logs("--feature-level 1 is ignored")) << node->output();
+    node->kill();
+  }
+  ASSERT_TRUE(cluster_.start());
+  expect_sample_on_all();
+  expect_lock_is_held(cluster_[2].client(), cluster_.written());
+  EXPECT_TRUE(cluster_.wait_until_equal());
+}
+
+TEST_P(ReleasedCluster, OpensWholeWhileItsLastLeaderIsDown) {
+  cluster_[1].start();
+  cluster_[2].start();
+  expect_sample_on_all();
+  cluster_[0].start();
+  expect_sample_on_all();
+  expect_lock_is_held(cluster_[0].client(), cluster_.written());
+  EXPECT_TRUE(cluster_.wait_until_equal());
+}
+
+INSTANTIATE_TEST_SUITE_P(AtLevel, ReleasedCluster, testing::Range(1, 8),
+                         testing::PrintToStringParamName());
 
 }  // namespace
 }  // namespace anchor::cluster::data_format_test

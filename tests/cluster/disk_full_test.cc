@@ -46,11 +46,12 @@ void expect_service(Cluster& cluster, const Node& without) {
 // In a cluster of one server, no other server can restore lost data.
 TEST(FailedCommit, LosesNoDataAndServerCanRestart) {
   Cluster cluster(1);
-  ASSERT_TRUE(cluster.start(kAtFirstLevel));  // commits to raft.db directly
+  ASSERT_TRUE(cluster.start(kAtLowestLevel));
   Node& node = cluster[0];
   ASSERT_EQ(node.put("/kv/before", "1")->status, 200);
-  node.disk().fail_next_commit();
-  static_cast<void>(node.put("/kv/during", "1"));
+  // A new level is committed to raft.db directly.
+  node.disk().fail_next_commit({"raft.db"});
+  static_cast<void>(node.put("/settings", R"({"feature_level": 7})"));
   EXPECT_EQ(node.wait(), kStorage);
 
   node.start();
@@ -253,26 +254,17 @@ TEST(SmallVolume, PostponesSnapshotThatDoesNotFitAfterRestart) {
 
 // The log's limits fit the volume at the start. Then most of the space is taken away, and one
 // check of the free space takes longer than filling the rest.
-void expect_space_back_from_log(int level) {
+TEST(SmallVolume, GetsSpaceBackFromLog) {
   Cluster cluster(1);
   io::SmallDisk disk(cluster[0].data_directory(), "1g");
   if (!disk.mounted()) GTEST_SKIP() << "a file system cannot be mounted here";
-  cluster[0].start({"--disk-reserve", "32MiB", "--history-bytes", "0", "--feature-level", "1"});
+  cluster[0].start({"--disk-reserve", "32MiB", "--history-bytes", "0", "--compression", "off"});
   ASSERT_TRUE(cluster.wait_until_ready());
-  raise_feature_level(cluster[0], level);
   ASSERT_TRUE(disk.resize("100m"));
   cluster[0].disk().inject({.operation = FileOperation::kSpace, .stall_us = 2'000'000});
   expect_overwrites_to_continue(cluster[0], 1);
   EXPECT_TRUE(cluster[0].disk().has_struck());
   cluster[0].kill();
-}
-
-TEST(SmallVolume, GetsSpaceBackFromLog) {
-  expect_space_back_from_log(1);
-}
-
-TEST(SmallVolume, GetsSpaceBackFromLogAtLevel3) {
-  expect_space_back_from_log(3);
 }
 
 // Three servers, each with a small file system. They fill up together. The tests are skipped where

@@ -4,7 +4,7 @@
 #include <fstream>
 #include <string>
 
-#include "tests/cluster/harness/test_cluster.h"
+#include "tests/cluster/harness/sample_cluster.h"
 
 namespace anchor::cluster::exit_code_test {
 namespace {
@@ -126,15 +126,13 @@ void damage(const std::string& path) {
 }
 
 TEST(ExitCode, IsStorageErrorForDamagedLogBelowLevel5) {
-  Cluster cluster;
-  ASSERT_TRUE(cluster.start({"--feature-level", "4"}));
-  ASSERT_TRUE(writes_and_reads(cluster.others(cluster[0])));
-  Node& damaged = cluster.leader();
-  ASSERT_EQ(damaged.terminate(), Ended{.exit_code = 0});
+  SampleCluster cluster(1);
+  Node& damaged = cluster[0];
   damage(damaged.database_path());
   damaged.start();
   EXPECT_EQ(damaged.wait(), kStorage);
   EXPECT_TRUE(damaged.output().contains("raft.db is damaged")) << damaged.output();
+  for (Node* other : cluster.others(damaged)) other->start();
   ASSERT_TRUE(cluster.wait_until_ready());
   EXPECT_TRUE(writes_and_reads(cluster.others(damaged)));
 }

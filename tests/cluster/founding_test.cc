@@ -46,14 +46,34 @@ TEST(ClusterBootstrap, OneFounderLowersFeatureLevel) {
   for (const auto& node : cluster.nodes()) {
     std::vector<std::string> options = cluster.founding_options();
     options.insert(options.end(), {"--session-count", "7"});
-    if (node->id() == "n3") options.insert(options.end(), {"--feature-level", "2"});
+    if (node->id() == "n3") options.insert(options.end(), {"--feature-level", "6"});
     node->start(options);
   }
   ASSERT_TRUE(cluster.wait_until_ready());
   const nlohmann::json settings = settings_of(cluster[0]);
-  EXPECT_EQ(settings.at("feature_level"), 2);
-  EXPECT_EQ(settings.at("history_revisions"), 100'000);
+  EXPECT_EQ(settings.at("feature_level"), 6);
+  EXPECT_EQ(settings.at("compression"), 1);
   EXPECT_EQ(settings.at("session_count"), 7);
+}
+
+TEST(ClusterBootstrap, LowFeatureLevelCreatesNoClusterButJoinsOne) {
+  Cluster cluster(2);
+  std::vector<std::string> low = cluster.founding_options();
+  low.insert(low.end(), {"--feature-level", "5"});
+  cluster[1].start({"--feature-level", "5"});
+  EXPECT_EQ(cluster[1].wait(), Ended{.exit_code = 2});
+  EXPECT_TRUE(cluster[1].output().contains("without --feature-level")) << cluster[1].output();
+  cluster[0].start(cluster.founding_options());
+  cluster[1].start(low);
+  EXPECT_EQ(cluster[1].wait(), Ended{.exit_code = 2});
+
+  cluster[0].kill();
+  cluster[0].start();
+  ASSERT_TRUE(cluster.wait_until_ready());
+  cluster[1].start(low);
+  ASSERT_TRUE(cluster.wait_until_ready()) << cluster[1].output();
+  EXPECT_TRUE(cluster[1].logs("--feature-level 5 is ignored"));
+  EXPECT_EQ(settings_of(cluster[1]).at("feature_level"), 8);
 }
 
 TEST(ClusterBootstrap, ServerWithoutPeersFormsItsOwnCluster) {

@@ -34,7 +34,7 @@ class OrderOfStarts : public testing::TestWithParam<int> {};
 
 TEST_P(OrderOfStarts, WriteInDamagedLastCommitSurvives) {
   Cluster cluster;
-  ASSERT_TRUE(cluster.start({"--feature-level", std::to_string(3 + GetParam())}));
+  ASSERT_TRUE(cluster.start({"--feature-level", std::to_string(6 + GetParam() % 3)}));
   const LostCommit lost(cluster, "<acknowledged>");
   lost.start(GetParam());
   ASSERT_TRUE(cluster.wait_until_ready()) << lost.damaged.output();

@@ -198,11 +198,12 @@ TEST_F(MovingData, RecoverUsesLogUpToDamagedEntry) {
 }
 
 TEST_F(MovingData, ExportLeavesDirectoryUnchangedAfterFailedCommit) {
-  first_.start(kAtFirstLevel);  // commits to raft.db directly
+  first_.start(kAtLowestLevel);
   ASSERT_TRUE(becomes_ready(first_));
   ASSERT_EQ(first_.put("/kv/before", "1")->status, 200);
-  first_.disk().fail_next_commit();
-  static_cast<void>(first_.put("/kv/during", "1"));
+  // A new level is committed to raft.db directly.
+  first_.disk().fail_next_commit({"raft.db"});
+  static_cast<void>(first_.put("/settings", R"({"feature_level": 7})"));
   ASSERT_EQ(first_.wait(), Ended{.exit_code = 10});
   std::ofstream(first_.data_directory() + "/snapshots/received.part") << "unfinished";
   const auto before = files_in(first_.data_directory());
@@ -285,7 +286,7 @@ TEST_F(MovingData, ExportAndImportKeepWhatOnlyClientsOfEtcdWrite) {
   const std::string large(kv::kLargeValueBytes, '\1');
   kv::Store store;
   store.apply(
-      kv::ChangeSettings{{{"feature_level", kv::level_of(kv::Capability::kExtendedCommands)}}});
+      kv::ChangeSettings{{{"feature_level", kv::kLowestLevel}}});
   store.apply(kv::GrantLease{std::chrono::hours(1), lease});
   const raft::Member member{.id = raft::ServerId(first_.id()),
                             .incarnation = {},
@@ -320,7 +321,7 @@ TEST_F(MovingData, ExportAndImportKeepWhatOnlyClientsOfEtcdWrite) {
              third.http_address()};
   Words older = into;
   older.insert(older.end(), {"--feature-level", "3"});
-  EXPECT_TRUE(run(third, older, keys).error.contains("needs feature level 4"));
+  EXPECT_EQ(run(third, older, keys).code, ExitCode::kUsage);
   EXPECT_TRUE(run(third, into, keys).error.contains("anyone who reaches it can read"));
   third.start();
   ASSERT_TRUE(becomes_ready(third));

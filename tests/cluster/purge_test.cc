@@ -69,7 +69,7 @@ TEST_F(Purge, RemovesValueOnlyWhenItIsCompacted) {
 }
 
 TEST_F(Purge, NamesMemberThatIsDownAndCopiesThatItLeaves) {
-  leak({"--feature-level", "4"});
+  leak(kAtLowestLevel);
   Node& down = cluster_.follower();
   down.kill();
   const std::string directory = down.data_directory();

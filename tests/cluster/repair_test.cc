@@ -7,7 +7,8 @@
 #include "cli/snapshot/partial_replay.h"
 #include "tests/cli/run_cli.h"
 #include "tests/cluster/harness/file_damage.h"
-#include "tests/cluster/harness/test_cluster.h"
+#include "tests/cluster/harness/data_sample.h"
+#include "tests/cluster/harness/sample_cluster.h"
 #include "tests/cluster/harness/test_users.h"
 
 namespace anchor::cluster::repair_test {
@@ -70,8 +71,8 @@ TEST_F(Repair, ThreeServersWithOneDamagedRecordEachFormCluster) {
   start_with_one_damaged_record_each();
 }
 
-TEST_F(Repair, RecordsInWriteAheadFilesAreFetchedBelowLevel5Too) {
-  start({"--feature-level", "4"});
+TEST_F(Repair, RecordsInWriteAheadFilesAreFetched) {
+  start(kAtLowestLevel);
   // Damage to the last commit counts as a torn write, and a slow server has many values in one.
   for (const std::string text : {"<with or after the values>", "<in the last commit>"}) {
     expect_ok(cluster_[0].client(), "PUT /kv/later", text);
@@ -84,10 +85,22 @@ TEST_F(Repair, RecordsInWriteAheadFilesAreFetchedBelowLevel5Too) {
   start_with_one_damaged_record_each();
 }
 
-TEST_F(Repair, LostLogIsRefusedBelowLevel5) {
-  start({"--feature-level", "4"});
-  Node& node = cluster_.follower();
-  node.kill();
+TEST(RepairOfOldDirectory, FetchesRecordsOfWriteAheadFiles) {
+  SampleCluster cluster(4);
+  for (std::size_t i = 0; i < 3; ++i) {
+    const std::string text = "<unused " + std::to_string(i) + ">";
+    ASSERT_TRUE(flip_in_text(cluster[i].data_directory() + "/raft.wal", text));
+  }
+  ASSERT_TRUE(cluster.start()) << cluster[0].output();
+  for (const auto& node : cluster.nodes()) {
+    EXPECT_TRUE(node->logs("repaired with"));
+    expect_sample(*node, cluster.written(), cluster.found());
+  }
+}
+
+TEST(RepairOfOldDirectory, RefusesLostLogBelowLevel5) {
+  SampleCluster cluster(4);
+  Node& node = cluster[2];
   fs::remove(node.database_path());
   node.start();
   EXPECT_EQ(node.wait(), Ended{.exit_code = 10});

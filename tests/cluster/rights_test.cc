@@ -113,7 +113,7 @@ const std::vector<Row> kRows{
     {{"POST"}, "/snapshot", kOperate},
     {{"POST"}, "/purge", kOperate},
     {{"GET"}, "/backup", kBackup},
-    {{"GET"}, "/backup/log?from=1", kBackup, "", 409},  // without the header for level 6
+    {{"GET"}, "/backup/log?from=1", kBackup, "", 409},  // without the agent's level
     {{"POST"}, "/backup/report", kBackup, R"({"target": "a", "interval_ms": 1})"},
     {{"DELETE"}, "/backup/report?target=<backup>", kBackup},
     {{"GET", "HEAD"}, "/members", kAnyUser},

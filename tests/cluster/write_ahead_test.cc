@@ -9,15 +9,14 @@
 #include "tests/cluster/harness/test_cluster.h"
 #include "tests/cluster/harness/test_users.h"
 
-// A single server at feature level 3, so that no other server can restore lost data.
+// A single server, so that no other server can restore lost data.
 namespace anchor::cluster::write_ahead_test {
 namespace {
 
 class WriteAhead : public testing::Test {
  protected:
   void SetUp() override {
-    ASSERT_TRUE(cluster_.start(kAtFirstLevel));
-    raise_feature_level(node_, 3);
+    ASSERT_TRUE(cluster_.start(kAtLowestLevel));
     for (const std::string key : {"first", "second", "third"})
       expect_ok(node_.client(), "PUT /kv/" + key, key + " value");
   }

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdlib>
 #include <filesystem>
@@ -57,10 +58,7 @@ int released_level() {
   return level;
 }
 
-std::vector<std::string> sample_options() {
-  if (released_level() < 5) return {"--disk-reserve", "0"};
-  return {"--disk-reserve", "0", "--max-txn-ops", "1000"};
-}
+const std::vector<std::string> kSampleOptions{"--disk-reserve", "0", "--max-txn-ops", "1000"};
 
 // Adds entries that change no key. With --snapshot-bytes 64KiB, the server then cuts its log.
 void fill_log(const Node& node) {
@@ -82,28 +80,43 @@ TEST_P(ReleasedPeers, WriteInDamagedLastCommitSurvives) {
   EXPECT_EQ(lost.damaged.get("/kv/last").value().body, "<acknowledged>");
 }
 
-// Each order of starts, if the release answers damaged members.
-INSTANTIATE_TEST_SUITE_P(Each, ReleasedPeers, testing::Range(0, released_level() < 5 ? 0 : 6));
-GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(ReleasedPeers);
+INSTANTIATE_TEST_SUITE_P(Each, ReleasedPeers, testing::Range(0, 6));
 
-class Compatibility : public testing::Test {
+nlohmann::json settings_of(const Node& node) {
+  return expect_ok(node.client(), "GET /settings");
+}
+
+void expect_raise_without_compression(const Node& node) {
+  EXPECT_TRUE(cluster::eventually([&] { return settings_of(node).at("feature_level") == 6; }));
+  EXPECT_EQ(settings_of(node).at("compression"), 0);
+}
+
+void expect_no_failure_and_no_loss(const Cluster& cluster, SteadyClients& clients) {
+  clients.stop();
+  EXPECT_EQ(clients.failures(), std::vector<std::string>());
+  EXPECT_TRUE(cluster.wait_until_equal());
+  for (const auto& node : cluster.nodes()) clients.expect_all_on(*node);
+}
+
+class RollingUpgrade : public testing::TestWithParam<int> {
  protected:
   // Restarts the server with another program, as an operator does.
   static void replace_program(const Cluster& cluster, Node& node, const std::string& program,
                               const SteadyClients& clients) {
     EXPECT_EQ(node.terminate(), Ended{.exit_code = 0});
     node.set_program(program);
-    node.start(cluster.founding_options());
+    node.start({"--feature-level", std::to_string(GetParam()), "--peers", cluster.peers(),
+                "--bootstrap-expect", "3"});
     ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
     ASSERT_TRUE(clients.wait_for_acknowledged(500));
   }
 };
 
-TEST_F(Compatibility, RollingUpgradeAndDowngradeFailNoRequest) {
+TEST_P(RollingUpgrade, AndDowngradeFailNoRequest) {
   const std::string built = program_path("anchor");
   Cluster cluster;
   for (const auto& node : cluster.nodes()) node->set_program(released_program());
-  ASSERT_TRUE(cluster.start());
+  ASSERT_TRUE(cluster.start({"--feature-level", std::to_string(GetParam())}));
   SteadyClients clients(cluster);
   ASSERT_TRUE(clients.wait_for_acknowledged(500));
 
@@ -112,12 +125,9 @@ TEST_F(Compatibility, RollingUpgradeAndDowngradeFailNoRequest) {
   for (Node* node : cluster.others(leader)) {
     ASSERT_NO_FATAL_FAILURE(replace_program(cluster, *node, built, clients));
   }
-  // The releases up to level 6 keep no record, and must not end a connection that asks for it.
-  EXPECT_TRUE(released_level() > 6 || cluster::eventually([&] {
-                const auto history = cluster.others(leader).front()->get("/record/history");
-                return history && history->body.contains(R"("reason":"old_version")");
-              }));
   ASSERT_NO_FATAL_FAILURE(replace_program(cluster, leader, built, clients));
+  if (GetParam() < 6) expect_raise_without_compression(leader);
+  EXPECT_EQ(settings_of(leader).at("feature_level"), std::max(GetParam(), 6));
   // Downgrades one server, which then follows and leads newer servers. Its directory has a record.
   ASSERT_TRUE(cluster::eventually([&] {
     std::error_code missing;
@@ -129,19 +139,47 @@ TEST_F(Compatibility, RollingUpgradeAndDowngradeFailNoRequest) {
   ASSERT_TRUE(clients.wait_for_acknowledged(500));
   ASSERT_NO_FATAL_FAILURE(replace_program(cluster, leader, built, clients));
   raise_feature_level(leader, kNewestLevel);
+  expect_ok(leader.client(), "PUT /settings", R"({"compression": 1})");
   write_compressed_sample(leader);
   ASSERT_TRUE(clients.wait_for_acknowledged(500));
   ASSERT_NO_FATAL_FAILURE(replace_program(cluster, leader, built, clients));
 
-  clients.stop();
-  EXPECT_EQ(clients.failures(), std::vector<std::string>());
-  EXPECT_TRUE(cluster.wait_until_equal());
-  for (const auto& node : cluster.nodes()) clients.expect_all_on(*node);
+  expect_no_failure_and_no_loss(cluster, clients);
+}
+
+INSTANTIATE_TEST_SUITE_P(FromLevel, RollingUpgrade, testing::Values(4, 6, 7),
+                         testing::PrintToStringParamName());
+
+// The new server does not ask for the leadership while a voter is down.
+TEST(Compatibility, FollowerOfLowLevelInstallsSnapshotAndForwardsWritesUntilItLeads) {
+  Cluster cluster(5);
+  for (const auto& node : cluster.nodes()) node->set_program(released_program());
+  ASSERT_TRUE(cluster.start({"--feature-level", "4", "--snapshot-bytes", "64KiB"}));
+  Node& leader = cluster.leader();
+  Node& upgraded = *cluster.others(leader)[0];
+  Node& down = *cluster.others(leader)[1];
+  for (Node* node : {&upgraded, &down}) ASSERT_EQ(node->terminate(), Ended{.exit_code = 0});
+  fill_log(leader);
+  upgraded.set_program(program_path("anchor"));
+  upgraded.start();
+  ASSERT_TRUE(cluster.wait_until_ready()) << upgraded.output();
+  EXPECT_TRUE(upgraded.logs("installed the snapshot")) << upgraded.output();
+  const nlohmann::json written = write_data_sample(leader.client());
+  expect_ok(upgraded.client(), "PUT /kv/forwarded", "1");
+  EXPECT_EQ(settings_of(upgraded).at("feature_level"), 4);
+
+  SteadyClients clients(cluster);
+  down.start();
+  expect_raise_without_compression(leader);
+  ASSERT_TRUE(clients.wait_for_acknowledged(500));
+  expect_no_failure_and_no_loss(cluster, clients);
+  EXPECT_EQ(down.get("/kv/forwarded").value().body, "1");
+  expect_lock_is_held(upgraded.client(), written);
 }
 
 // Tests each version as the leader, which handles requests of the other version and sends it the
 // log.
-TEST_F(Compatibility, AllServersOfMixedClusterReturnSameData) {
+TEST(Compatibility, AllServersOfMixedClusterReturnSameData) {
   for (const bool released_leads : {false, true}) {
     SCOPED_TRACE(released_leads);
     Cluster cluster;
@@ -151,7 +189,6 @@ TEST_F(Compatibility, AllServersOfMixedClusterReturnSameData) {
     const nlohmann::json to_first{{"to", cluster[0].id()}};
     EXPECT_EQ(post_json(cluster[0].client(), "/transfer", to_first)->status, 200);
     ASSERT_TRUE(cluster::eventually([&] { return &cluster.leader() == &cluster[0]; }));
-    // Servers of the first releases make no reports, and still count as up.
     EXPECT_TRUE(cluster::eventually([&] {
       return cluster[released_leads ? 1 : 0].status()->at("diagnosis").at("health") == "HEALTHY";
     }));
@@ -166,17 +203,12 @@ TEST_F(Compatibility, AllServersOfMixedClusterReturnSameData) {
   }
 }
 
-TEST_F(Compatibility, ServerJoinsByItselfAndInstallsFirstLevelSnapshotOfOtherVersion) {
+TEST(Compatibility, ServerJoinsByItselfAndInstallsLowestSnapshotOfOtherVersion) {
   for (const bool released_sends : {false, true}) {
     SCOPED_TRACE(released_sends);
     Cluster cluster(2);
     cluster[released_sends ? 0 : 1].set_program(released_program());
-    std::vector<std::string> options{"--snapshot-bytes", "64KiB"};
-    // The first release lacks this option.
-    if (!released_sends || released_level() > 1) {
-      std::ranges::copy(cluster::kAtFirstLevel, std::back_inserter(options));
-    }
-    cluster[0].start(options);
+    cluster[0].start({"--snapshot-bytes", "64KiB", "--feature-level", released_sends ? "1" : "6"});
     ASSERT_TRUE(cluster.wait_until_ready()) << cluster[0].output();
     const nlohmann::json written = write_data_sample(cluster[0].client());
     fill_log(cluster[0]);
@@ -190,7 +222,7 @@ TEST_F(Compatibility, ServerJoinsByItselfAndInstallsFirstLevelSnapshotOfOtherVer
 
 // The follower gets users and the commands of the release's newest level, in the log or in a
 // snapshot.
-TEST_F(Compatibility, NewMemberGetsNewestDataOfOtherVersion) {
+TEST(Compatibility, NewMemberGetsNewestDataOfOtherVersion) {
   for (const auto& [released_sends, in_snapshot] :
        {std::pair(false, false), {false, true}, {true, false}, {true, true}}) {
     SCOPED_TRACE(testing::Message() << "released: " << released_sends << " cut: " << in_snapshot);
@@ -198,8 +230,8 @@ TEST_F(Compatibility, NewMemberGetsNewestDataOfOtherVersion) {
     Node& sender = cluster[0];
     Node& receiver = cluster[1];
     (released_sends ? sender : receiver).set_program(released_program());
-    std::vector<std::string> options = sample_options();
-    if (!released_sends) std::ranges::copy(cluster::kAtFirstLevel, std::back_inserter(options));
+    std::vector<std::string> options = kSampleOptions;
+    if (!released_sends) std::ranges::copy(cluster::kAtLowestLevel, std::back_inserter(options));
     if (in_snapshot) options.insert(options.end(), {"--snapshot-bytes", "64KiB"});
     sender.start(options);
     ASSERT_TRUE(cluster.wait_until_ready()) << sender.output();
@@ -220,7 +252,7 @@ TEST_F(Compatibility, NewMemberGetsNewestDataOfOtherVersion) {
   }
 }
 
-TEST_F(Compatibility, OpensDataDirectoryOfReleasedServer) {
+TEST(Compatibility, OpensDataDirectoryOfReleasedServer) {
   Cluster cluster(1);
   Node& node = cluster[0];
   node.set_program(released_program());
@@ -229,7 +261,7 @@ TEST_F(Compatibility, OpensDataDirectoryOfReleasedServer) {
   ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
   fill_log(node);
   ASSERT_EQ(node.terminate(), Ended{.exit_code = 0});
-  node.start(sample_options());
+  node.start(kSampleOptions);
   ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
   const nlohmann::json written = write_newest_sample(node, released_level());
   const nlohmann::json found = read_newest_sample(node, written);
@@ -245,7 +277,7 @@ TEST_F(Compatibility, OpensDataDirectoryOfReleasedServer) {
   node.set_program(program_path("anchor"));
   node.start();
   ASSERT_TRUE(cluster.wait_until_ready()) << node.output();
-  EXPECT_EQ(cluster::without_new_fields(read_newest_sample(node, written), found), found);
+  expect_sample(node, written, found);
 
   raise_feature_level(node, kNewestLevel);
   const nlohmann::json raised = read_newest_sample(node, written);
@@ -258,13 +290,12 @@ TEST_F(Compatibility, OpensDataDirectoryOfReleasedServer) {
 
 // --- The released anchorctl ---------------------------------------------------------------------
 
-// A server of this version at its newest level, with compressed values.
+// A server of this version at the newest level of the release, with compressed values.
 class ReleasedAnchorctl : public testing::Test {
  protected:
   void SetUp() override {
-    if (released_level() < 5 || !std::filesystem::exists(program_))
-      GTEST_SKIP() << "needs the anchorctl of a release with level 5 or later at " << program_;
-    ASSERT_TRUE(cluster_.start());
+    if (!std::filesystem::exists(program_)) GTEST_SKIP() << "needs " << program_;
+    ASSERT_TRUE(cluster_.start({"--feature-level", std::to_string(released_level())}));
     write_compressed_sample(cluster_[0]);
   }
 
@@ -318,31 +349,29 @@ TEST_F(ReleasedAnchorctl, ReadsSnapshotForEtcd) {
   EXPECT_EQ(run({"-q", "export", "--from", file}), keys);
 }
 
-TEST_F(ReleasedAnchorctl, AgentStoresAllValuesOrSaysThatItIsTooOld) {
+TEST_F(ReleasedAnchorctl, AgentStoresAllValuesAndSaysWhenItIsTooOld) {
   const std::string url = cluster_.path_of("backup");
   const std::string log = cluster_.path_of("agent.log");
   const auto agent = start({"backup", "run", "--to", url}, log);
   const auto logged = [&] { return cluster::contents_of_file(log); };
-  if (released_level() < kNewestLevel) {
-    EXPECT_TRUE(cluster::eventually([&] { return logged().contains("upgrade anchorctl"); }))
-        << logged();
-    EXPECT_FALSE(std::filesystem::exists(url));
-    return;
-  }
   ASSERT_TRUE(backup_catches_up(url)) << logged() << output();
   // The agent gets these values in log entries.
   write_compressed_sample(cluster_[0]);
   expect_ok(cluster_[0].client(), "PUT /kv/last", "1");
   EXPECT_TRUE(backup_catches_up(url)) << logged() << output();
+  if (released_level() == kNewestLevel) return;
+  raise_feature_level(cluster_[0], kNewestLevel);
+  EXPECT_TRUE(cluster::eventually([&] { return logged().contains("upgrade anchorctl"); }))
+      << logged();
 }
 
 // --- Feature levels -----------------------------------------------------------------------------
 
-class FeatureLevel : public Compatibility, public testing::WithParamInterface<int> {
+class FeatureLevel : public testing::TestWithParam<int> {
  protected:
   // Starts n1 with this version, as a cluster of its own.
   void SetUp() override {
-    built_.start(cluster::kAtFirstLevel);
+    built_.start(cluster::kAtLowestLevel);
     ASSERT_TRUE(cluster_.wait_until_ready());
     released_.set_program(released_program());
   }
@@ -354,7 +383,6 @@ class FeatureLevel : public Compatibility, public testing::WithParamInterface<in
     EXPECT_EQ(verdict(refused), "409 feature_level");
     EXPECT_TRUE(refused.body.contains("n2 (older version)")) << refused.body;
     EXPECT_EQ(request_level(released_, GetParam()).status, 400);
-    EXPECT_EQ(verdict(built_.client(), "POST /auth/users/anna"), "409 feature_level");
     EXPECT_TRUE(cluster_.wait_until_equal());
 
     ASSERT_EQ(released_.terminate(), Ended{.exit_code = 0});
@@ -414,6 +442,30 @@ TEST_P(FeatureLevel, ReleasedServerCannotJoinAfterRaise) {
 INSTANTIATE_TEST_SUITE_P(Each, FeatureLevel, testing::Range(released_level() + 1, kNewestLevel + 1),
                          testing::PrintToStringParamName());
 GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(FeatureLevel);
+
+// --- Releases before 0.5.0 ----------------------------------------------------------------------
+
+TEST(TooOldRelease, IsRefusedAsJoinerAndMemberUntilAllServersAreUpgraded) {
+  const std::string way = "upgrade it to 0.5.0 first, or stop all servers";
+  Cluster joined(2);
+  joined[0].start(cluster::kAtLowestLevel);
+  joined[1].set_program(released_program());
+  joined[1].start({"--peers", joined[0].peer_address()});
+  for (const auto& node : joined.nodes()) EXPECT_TRUE(node->logs(way)) << node->output();
+
+  Cluster cluster;
+  for (const auto& node : cluster.nodes()) node->set_program(released_program());
+  ASSERT_TRUE(cluster.start());
+  expect_ok(cluster[0].client(), "PUT /kv/a", "1");
+  for (const auto& node : cluster.nodes()) node->set_program(program_path("anchor"));
+  cluster[0].kill();
+  cluster[0].start();
+  for (const auto& node : cluster.nodes()) EXPECT_TRUE(node->logs(way)) << node->output();
+  EXPECT_FALSE(cluster[0].is_ready());
+  for (const auto& node : cluster.nodes()) node->kill();
+  ASSERT_TRUE(cluster.start());
+  EXPECT_EQ(cluster[0].get("/kv/a").value().body, "1");
+}
 
 }  // namespace
 }  // namespace anchor::compat

@@ -8,16 +8,16 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 source .dev/progress.sh
 
 readonly last_release=085f5cad
-readonly first_release_with_backups=1ac75ca
+readonly oldest_supported_release=085f5cad
 
 fail() {
   echo "compat: $1" >&2
   exit 2
 }
 
-# needs_anchorctl COMMIT: returns whether its anchorctl has backups, which the tests of it need.
+# needs_anchorctl COMMIT: returns whether this version works with its anchorctl.
 needs_anchorctl() {
-  git merge-base --is-ancestor $first_release_with_backups "$1"
+  git merge-base --is-ancestor $oldest_supported_release "$1"
 }
 
 # build_commit COMMIT DIRECTORY

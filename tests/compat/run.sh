@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs build/compat with a released server, a takeover beside it, and tests of its backup agent.
-# Takes the argument of released.sh.
+# For a release before 0.5.0, it only tests the refusal. Takes the argument of released.sh.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
@@ -9,13 +9,12 @@ program=$(tests/compat/released.sh --unoptimised "$@")
 # The servers end with the program that started them.
 run_tests() { ANCHOR_RELEASED=$program timeout --foreground --verbose 600 build/compat "$@"; }
 
-# The tests of a released anchorctl need its backups, which earlier releases lack.
-if [[ $("${program}ctl" --help 2>/dev/null) == *continuously* ]]; then
-  run_tests
-  suite=BesideFirstAgent
-  version=$("${program}ctl" --version)
-  [[ $version == 'anchorctl 0.1.0'* ]] || suite=BesideLaterAgent
-  [[ $version != 'anchorctl 0.5.0'* ]] || ANCHOR_RELEASED=$program tests/compat/takeover.sh build
-  RELEASED_ANCHORCTL=${program}ctl exec tests/backup/run.sh build released_agent.$suite
+version=$("$program" --version)
+if [[ $version == 'anchor 0.'[1-4].* ]]; then
+  run_tests --gtest_filter='TooOldRelease.*'
+  exit
 fi
-run_tests --gtest_filter='-ReleasedAnchorctl.*'
+run_tests --gtest_filter='-TooOldRelease.*'
+[[ $version != 'anchor 0.5.0'* ]] || ANCHOR_RELEASED=$program tests/compat/takeover.sh build
+[[ -x ${program}ctl ]] || exit 0
+RELEASED_ANCHORCTL=${program}ctl exec tests/backup/run.sh build released_agent.BesideLaterAgent

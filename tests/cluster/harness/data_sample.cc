@@ -7,6 +7,7 @@
 #include <string>
 
 #include "core/base/text.h"
+#include "core/kv/types/capabilities.h"
 #include "tests/cluster/harness/eventually.h"
 #include "tests/cluster/harness/test_users.h"
 
@@ -58,7 +59,7 @@ json write_sample_user(const Node& node, const std::string& name) {
           {"session", expect_ok(node.client_as(token), "POST /session").at("id")}};
 }
 
-// Adds a user like write_sample_user(), with the commands of level 5 that etcd's calls make. The
+// Adds a user like write_sample_user(), with the commands that etcd's calls make. The
 // user then replaces its own credentials.
 json write_etcd_user(const Node& node, const std::string& role, std::int64_t lease) {
   const std::string name = "system:" + role;
@@ -187,23 +188,19 @@ json read_data_sample(HttpClient client, const json& written) {
 }
 
 json write_newest_sample(Node& node, int level) {
-  if (level == 1) return write_data_sample(node.client());
   raise_feature_level(node, level);
-  const bool level_5 = level >= 5;
   answer_to(node.client(), "POST /compact?revision=1");
   node.access().authorization = add_root(node).bearer;
   expect_ok(node.client(), "POST /auth/enable", kInsecurePeers);
   json users = json::array({write_sample_user(node, "anna")});
-  if (level_5) users.push_back(write_etcd_user(node, "carl", 7'000'000'001));
-  if (level >= 6) write_compressed_sample(node);
+  users.push_back(write_etcd_user(node, "carl", 7'000'000'001));
+  write_compressed_sample(node);
   json written = write_data_sample(node.client());
-  if (HttpClient client = node.client(); level >= 6)
+  HttpClient client = node.client();
     put(client, "similar/0", similar_value(100, 400));
   users.push_back(write_sample_user(node, "bert"));
-  if (level_5) {
-    users.push_back(write_etcd_user(node, "dora", 7'000'000'002));
-    write_unnamed_member(node);
-  }
+  users.push_back(write_etcd_user(node, "dora", 7'000'000'002));
+  write_unnamed_member(node);
   written["users"] = users;
   written["root"] = node.access().authorization;
   return written;
@@ -223,6 +220,17 @@ json read_newest_sample(const Node& node, const json& written) {
     }
   }
   return found;
+}
+
+void expect_sample(const Node& node, const json& written, json found) {
+  const auto settings = [&] { return expect_ok(node.client(), "GET /settings"); };
+  if (found.at("settings").value("feature_level", 1U) < kv::kLowestLevel) {
+    ASSERT_TRUE(eventually([&] { return settings().at("feature_level") == kv::kLowestLevel; }))
+        << node.output();
+    found["settings"].update({{"feature_level", kv::kLowestLevel}, {"compression", 0}});
+    if (found.contains("/auth")) found["/auth"]["feature_level"] = kv::kLowestLevel;
+  }
+  EXPECT_EQ(without_new_fields(read_newest_sample(node, written), found), found) << node.id();
 }
 
 json without_new_fields(json now, const json& before) {

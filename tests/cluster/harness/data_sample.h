@@ -16,17 +16,19 @@ nlohmann::json write_data_sample(HttpClient client);
 // write_data_sample().
 nlohmann::json read_data_sample(HttpClient client, const nlohmann::json& written);
 
-// Raises the feature level to `level`, and writes the sample above there. From level 2 on,
-// access control is on, and there are users, roles, and leases and sessions with owners, both in
-// the snapshot and in the log after it. Level 5 adds etcd's users and members, and level 6
-// compressed values. The node's clients then use the authorization that the result has in "root".
-// Requires: the server is the only member of its cluster, and from level 5 on has a --max-txn-ops
-// above 300.
+// Raises the feature level to `level`, and writes the sample above there. Access control is on, and
+// there are users, roles, leases and sessions with owners, etcd's users and members, and compressed
+// values, both in the snapshot and in the log after it. The node's clients then use the
+// authorization that the result has in "root".
+// Requires: the server is the only member of its cluster, and has a --max-txn-ops above 300.
 nlohmann::json write_newest_sample(Node& node, int level);
 nlohmann::json read_newest_sample(const Node& node, const nlohmann::json& written);
+// Fails the test unless the server reports what a release has `found`. A level below the lowest one
+// must rise to that, with compression off.
+void expect_sample(const Node& node, const nlohmann::json& written, nlohmann::json found);
 
 // Writes values that are similar to each other, and waits until the server has compressed them.
-// Leaves ten keys under "similar/". Requires: level 6.
+// Leaves ten keys under "similar/".
 void write_compressed_sample(const Node& node);
 
 // Returns `now` without the fields that `before` lacks: a later version may report more.

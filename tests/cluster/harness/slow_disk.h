@@ -21,8 +21,11 @@ class SlowDisk {
   std::string variable() const { return "SLOW_DISK_FILE=" + path_; }
   // Delays each sync that begins after this call.
   void delay_syncs(Duration delay);
-  // The last step of the next commit to the database reports an error.
-  void fail_next_commit() { state_->fails_durable_write = true; }
+  // The last step of the next commit to this file, or to any, reports an error.
+  void fail_next_commit(const decltype(DiskFault::file)& file = {}) {
+    state_->fault.file = file;
+    state_->fails_durable_write = true;
+  }
   // Lets `spared` matching operations pass, and strikes the next one.
   void inject(const DiskFault& fault, std::int64_t spared = 0) {
     state_->fault = fault;

@@ -70,12 +70,14 @@ const DiskFault* strikes(FileOperation operation, std::string_view path) {
   return fault.stall_us == 0 ? &fault : nullptr;
 }
 
-const DiskFault* strikes(FileOperation operation, int file) {
-  if (state().until_fault <= 0) return nullptr;
+std::string path_of(int file) {
   std::array<char, 4096> path{};
   const std::string link = "/proc/self/fd/" + std::to_string(file);
-  if (::readlink(link.c_str(), path.data(), path.size() - 1) < 0) return nullptr;
-  return strikes(operation, path.data());
+  return ::readlink(link.c_str(), path.data(), path.size() - 1) < 0 ? "" : path.data();
+}
+
+const DiskFault* strikes(FileOperation operation, int file) {
+  return state().until_fault <= 0 ? nullptr : strikes(operation, path_of(file));
 }
 
 int fail(const DiskFault& fault) {
@@ -105,6 +107,7 @@ ssize_t pwrite(int file, const void* data, size_t size, off_t offset) {
   if (state().delay_us > 0 && size % 4096 == 0 && is_synchronous(file)) wait_for_the_disk();
   const ssize_t written = real(file, data, size, offset);
   if (!state().fails_durable_write || !is_synchronous(file)) return written;
+  if (!path_of(file).contains(state().fault.file.data())) return written;
   state().fails_durable_write = false;
   errno = EIO;
   return -1;

@@ -21,7 +21,8 @@ struct SlowDiskState {
   // Delay of each sync.
   std::atomic<std::uint64_t> delay_us = 0;
   // Makes the next synchronous write (O_DSYNC) report an error after it has written the data. LMDB
-  // ends its commits with such a write, and a commit to the write-ahead file is one.
+  // ends its commits with such a write, and a commit to the write-ahead file is one. Only
+  // files that match `fault.file` count.
   std::atomic<bool> fails_durable_write = false;
   // The fault strikes the matching operation that counts `until_fault` down to zero.
   DiskFault fault{};

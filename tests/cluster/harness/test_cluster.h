@@ -13,8 +13,8 @@
 
 namespace anchor::cluster {
 
-// Options for a new cluster that stays at feature level 1 until a test raises the level.
-inline const std::vector<std::string> kAtFirstLevel{"--feature-level", "1"};
+// Options for a new cluster that stays at the lowest feature level until a test raises the level.
+inline const std::vector<std::string> kAtLowestLevel{"--feature-level", "6"};
 
 // Servers with their data directories and logs in one directory. None runs at first.
 class Cluster {

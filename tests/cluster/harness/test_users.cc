@@ -94,7 +94,6 @@ TestUser add_user(const Node& node, const std::string& name, const std::string& 
 
 TestUser enable_access_control(const Cluster& cluster) {
   const Node& leader = cluster.leader();
-  if (expect_ok(leader.client(), "GET /auth").at("feature_level") == 1) raise_feature_level(leader);
   TestUser root = add_root(leader);
   for (const auto& node : cluster.nodes()) node->access().authorization = root.bearer;
   expect_ok(leader.client(), "POST /auth/enable", kInsecurePeers);

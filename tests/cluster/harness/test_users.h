@@ -37,7 +37,7 @@ struct TestUser {
 
 HttpAnswer request_level(const Node& node, int level);
 // Repeats the request until all members have reported the level.
-void raise_feature_level(const Node& node, int level = 2);
+void raise_feature_level(const Node& node, int level);
 // Adds the user "root" with the role "root".
 TestUser add_root(const Node& node);
 // Adds a user and a role of the same name. `role` is JSON.
