@@ -180,7 +180,7 @@ class PeerReporter {
  public:
   virtual ~PeerReporter() = default;
   virtual PeerReport own_report(const PeerQuestion& question) = 0;
-  // Takes a peer's answer; nullopt if its version makes no reports.
+  // Takes a peer's answer.
   virtual void on_report(const raft::ServerId& peer, const std::optional<PeerReport>& report) = 0;
 };
 

@@ -113,8 +113,7 @@ TEST_F(BackupOfAServer, ContainsAllAcknowledgedWrites) {
   const Node& asked = follower();
   for (const std::string value : {"second", "third"}) {
     ASSERT_EQ(asked.put("/kv/a", value)->status, 200);
-    const auto backup =
-asked.get("/backup");
+    const auto backup = asked.get("/backup");
     ASSERT_TRUE(backup);
     ASSERT_EQ(backup->status, 200) << backup->body;
     EXPECT_EQ(backup->header("Content-Type"), "application/octet-stream");

@@ -285,8 +285,7 @@ TEST_F(MovingData, ExportAndImportKeepWhatOnlyClientsOfEtcdWrite) {
   const std::string id = std::to_string(lease.value());
   const std::string large(kv::kLargeValueBytes, '\1');
   kv::Store store;
-  store.apply(
-      kv::ChangeSettings{{{"feature_level", kv::kLowestLevel}}});
+  store.apply(kv::ChangeSettings{{{"feature_level", kv::kLowestLevel}}});
   store.apply(kv::GrantLease{std::chrono::hours(1), lease});
   const raft::Member member{.id = raft::ServerId(first_.id()),
                             .incarnation = {},

@@ -6,8 +6,8 @@
 
 #include "cli/snapshot/partial_replay.h"
 #include "tests/cli/run_cli.h"
-#include "tests/cluster/harness/file_damage.h"
 #include "tests/cluster/harness/data_sample.h"
+#include "tests/cluster/harness/file_damage.h"
 #include "tests/cluster/harness/sample_cluster.h"
 #include "tests/cluster/harness/test_users.h"
 

@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <cstdlib>
 #include <filesystem>
@@ -9,6 +10,7 @@
 #include <memory>
 #include <string>
 #include <system_error>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -159,6 +161,8 @@ TEST(Compatibility, FollowerOfLowLevelInstallsSnapshotAndForwardsWritesUntilItLe
   Node& upgraded = *cluster.others(leader)[0];
   Node& down = *cluster.others(leader)[1];
   for (Node* node : {&upgraded, &down}) ASSERT_EQ(node->terminate(), Ended{.exit_code = 0});
+  // A leader keeps its log for followers that have answered recently.
+  std::this_thread::sleep_for(std::chrono::seconds(3));
   fill_log(leader);
   upgraded.set_program(program_path("anchor"));
   upgraded.start();

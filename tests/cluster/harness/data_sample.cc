@@ -197,7 +197,7 @@ json write_newest_sample(Node& node, int level) {
   write_compressed_sample(node);
   json written = write_data_sample(node.client());
   HttpClient client = node.client();
-    put(client, "similar/0", similar_value(100, 400));
+  put(client, "similar/0", similar_value(100, 400));
   users.push_back(write_sample_user(node, "bert"));
   users.push_back(write_etcd_user(node, "dora", 7'000'000'002));
   write_unnamed_member(node);
