@@ -32,8 +32,8 @@ kv::Settings settings_for(const Options& options, const io::KeySet& keys) {
     return settings;
   }
   kv::Settings settings{.feature_level = kv::kFeatureLevel};
-  kv::change(settings, io::HistoryBudget::measure(options.dir, options.first_settings)
-                           .first_settings(settings.feature_level));
+  kv::change(settings,
+             io::HistoryBudget::measure(options.dir, options.first_settings).first_settings());
   return settings;
 }
 
