@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/base/program_version.h"
+#include "io/record/option_privacy.h"
 #include "io/storage/lmdb.h"
 #include "server/options/help.h"
 #include "server/options/option_table.h"
@@ -391,6 +392,27 @@ TEST(Options, HelpHasEachOptionOnce) {
     const std::string row = "\n  --" + std::string(option.name) + " ";
     EXPECT_TRUE(help.contains(row)) << option.name;
     EXPECT_EQ(help.find(row), help.rfind(row)) << option.name;
+  }
+}
+
+bool lists(std::string_view names, const Option& option) {
+  return (" " + std::string(names) + " ").contains(" " + std::string(option.name) + " ");
+}
+
+TEST(Options, EachHasOneLevelOfPrivacy) {
+  constexpr std::string_view kPrivate = "id give-up-commit";
+  for (const Option& option : option_table()) {
+    const int count = lists(record::kOptionValues, option) +
+                      lists(record::kOptionPresence, option) + lists(kPrivate, option);
+    EXPECT_EQ(count, 1) << option.name;
+  }
+}
+
+TEST(Options, ReportedValuesCannotBeFreeText) {
+  for (const Option& option : option_table()) {
+    if (!lists(record::kOptionValues, option)) continue;
+    Options options;
+    EXPECT_FALSE(option.apply(options, "secret")) << option.name;
   }
 }
 
