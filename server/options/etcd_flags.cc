@@ -44,8 +44,8 @@ Result<void> set_etcd_flag(EtcdFlags& flags, const EtcdFlag& flag, EtcdValue val
 // Returns what stands for the value of an option of anchor; empty if there is no such option.
 std::string_view own_placeholder(std::string_view name) {
   if (name == kSkipSizeCheck) return kSwitch;
-  const auto option = std::ranges::find(option_table(), name, &Option::name);
-  return option == option_table().end() ? "" : option->placeholder;
+  const Option* option = find_option(name);
+  return option == nullptr ? "" : option->placeholder;
 }
 
 Result<void> set_own_option(EtcdFlags& flags, const std::string& name, EtcdValue value) {

@@ -5,9 +5,9 @@
 
 #include <algorithm>
 #include <array>
-#include <ranges>
+#include <map>
+#include <utility>
 
-#include "core/base/assert.h"
 #include "core/base/text.h"
 #include "server/options/option_table.h"
 
@@ -36,56 +36,40 @@ constexpr auto kCommandLineOptions = std::to_array<HelpRow>({
     {"-h,--help", "print this help"},
 });
 
-struct OptionGroup {
-  std::string_view title;
-  std::string_view names;  // of the option table, with spaces between them
-};
-
-// Each option of the table is in one group.
-constexpr auto kOptionGroups = std::to_array<OptionGroup>({
-    {"Basic", "id dir listen port advertise http-port peers"},
-    {"Bootstrap", "bootstrap-expect founders peer-addresses"},
-    {"Client",
-     "http-listen http-advertise http-idle-timeout io-threads cors-origin host-whitelist "
-     "no-console"},
-    {"Basic TLS", "tls-cert tls-key tls-ca tls-transition insecure-peers"},
-    {"Client TLS",
-     "tls-client-auth tls-client-ca tls-client-crl tls-client-allowed-cn tls-client-allowed-host "
-     "tls-auto"},
-    {"Peer TLS",
-     "tls-peer-cert tls-peer-key tls-peer-ca tls-peer-crl tls-peer-allowed-cn "
-     "tls-peer-allowed-host tls-peer-client-cert tls-peer-client-key tls-peer-skip-host "
-     "tls-peer-auth tls-peer-auto peer-identity"},
-    {"Other TLS", "tls-system-ca tls-min-version tls-max-version tls-cipher-suites tls-auto-years"},
-    {"Election",
-     "election-timeout heartbeat-interval leader-priority no-moves-for-speed max-clock-drift"},
-    {"Storage",
-     "auto-compaction snapshot-bytes snapshot-rate disk-reserve digest-interval scrub-interval "
-     "disk-scrub-interval torn-commit-grace"},
-    {"New cluster",
-     "feature-level history-revisions history-bytes quota-bytes compression etcd-rules session-ttl "
-     "session-count"},
-    {"Logging",
-     "log-level log-format log-files log-file-bytes old-log-files slow-request record-bytes "
-     "core-dumps"},
-    {"Compatibility",
-     "etcd-port listen-peer-urls listen-client-urls listen-metrics-urls "
-     "initial-advertise-peer-urls advertise-client-urls peer-urls max-request-bytes max-txn-ops "
-     "watch-progress-interval no-etcd-gateway login-ttl login-renewal bcrypt-cost"},
-    {"Emergency", "accept-older-copies forget-contradiction give-up-commit"},
+constexpr auto kGroupTitles = std::to_array<std::pair<OptionGroup, std::string_view>>({
+    {OptionGroup::kBasic, "Basic"},
+    {OptionGroup::kBootstrap, "Bootstrap"},
+    {OptionGroup::kClient, "Client"},
+    {OptionGroup::kBasicTls, "Basic TLS"},
+    {OptionGroup::kClientTls, "Client TLS"},
+    {OptionGroup::kPeerTls, "Peer TLS"},
+    {OptionGroup::kOtherTls, "Other TLS"},
+    {OptionGroup::kElection, "Election"},
+    {OptionGroup::kStorage, "Storage"},
+    {OptionGroup::kNewCluster, "New cluster"},
+    {OptionGroup::kLogging, "Logging"},
+    {OptionGroup::kCompatibility, "Compatibility"},
+    {OptionGroup::kEmergency, "Emergency"},
 });
 
 std::string row_text(const HelpRow& row, std::size_t columns) {
   return "  " + std::string(row.term) + "\n" + paragraph(row.description, 6, columns);
 }
 
-std::string option_text(std::string_view name, std::size_t columns) {
-  const auto option = std::ranges::find(option_table(), name, &Option::name);
-  ANCHOR_ASSERT(option != option_table().end());
-  std::string help(option->help);
-  if (!option->usual.empty()) help += " (default: " + std::string(option->usual) + ")";
-  return row_text({"--" + std::string(name) + " " + std::string(option->placeholder), help},
-                  columns);
+std::string group_text(OptionGroup group, std::size_t columns) {
+  std::multimap<int, const Option*> by_rank;
+  for (const Option& option : option_table()) {
+    if (option.place.group == group) by_rank.emplace(option.place.rank, &option);
+  }
+  std::string text;
+  for (const auto& [rank, option] : by_rank) {
+    const std::string term =
+        "--" + std::string(option->name) + " " + std::string(option->placeholder);
+    std::string help(option->help);
+    if (!option->usual.empty()) help += " (default: " + std::string(option->usual) + ")";
+    text += row_text({term, help}, columns);
+  }
+  return text;
 }
 
 }  // namespace
@@ -94,11 +78,8 @@ std::string help_text(std::size_t columns) {
   std::string text = "anchor: a distributed key-value store on Raft\nUsage: anchor [OPTIONS]\n";
   text += "\nExamples:\n";
   for (const HelpRow& example : kExamples) text += row_text(example, columns);
-  for (const OptionGroup& group : kOptionGroups) {
-    text += "\n" + std::string(group.title) + " options:\n";
-    for (const auto name : std::views::split(group.names, ' '))
-      text += option_text(std::string_view(name), columns);
-  }
+  for (const auto& [group, title] : kGroupTitles)
+    text += "\n" + std::string(title) + " options:\n" + group_text(group, columns);
   text += "\nCommand line options:\n";
   for (const HelpRow& option : kCommandLineOptions) text += row_text(option, columns);
   return text + "\n" +

@@ -25,10 +25,6 @@
 namespace anchor::server {
 namespace {
 
-bool is_option(std::string_view name) {
-  return std::ranges::any_of(option_table(), [&](const Option& each) { return each.name == name; });
-}
-
 std::string environment_name(std::string_view name) {
   std::string result = "ANCHOR_";
   for (const char c : name) {
@@ -191,7 +187,8 @@ std::vector<std::string> words_for_parser(const std::vector<std::string>& argume
     std::string word = arguments[i];
     std::string name = word.substr(0, word.find('='));
     std::ranges::replace(name, '_', '-');
-    if (name.starts_with("--") && is_option(name.substr(2))) word.replace(0, name.size(), name);
+    if (name.starts_with("--") && find_option(name.substr(2)) != nullptr)
+      word.replace(0, name.size(), name);
     words.push_back(word);
     if (!word.starts_with("--")) continue;
     const bool has_value = i + 1 < arguments.size() && !arguments[i + 1].starts_with('-');
@@ -267,7 +264,7 @@ Result<std::vector<ChosenOption>> choose(const CommandLine& line, Environment en
   if (path) path = std::string(unquoted(*path));
   GivenOptions file;
   if (path) {
-    auto read = read_options_file(*path, is_option);
+    auto read = read_options_file(*path);
     if (!read) return std::unexpected(read.error());
     file = std::move(*read);
   }

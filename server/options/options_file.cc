@@ -133,8 +133,7 @@ Result<std::string> read_configuration_text(const std::string& path) {
   return text;
 }
 
-Result<GivenOptions> read_options_file(const std::string& path,
-                                       const std::function<bool(std::string_view)>& is_option) {
+Result<GivenOptions> read_options_file(const std::string& path) {
   const auto text = read_configuration_text(path);
   if (!text) return std::unexpected(text.error());
   if (const auto flat = io::check_toml_depth(*text); !flat)
@@ -148,7 +147,7 @@ Result<GivenOptions> read_options_file(const std::string& path,
       if (given.contains(name))
         return failure(path + ": " + place_text(key.source().begin) + ": " + name +
                        " is set twice");
-      if (!is_option(name)) {
+      if (find_option(name) == nullptr) {
         return failure(path + ": " + place_text(key.source().begin) + ": unknown key '" +
                        std::string(key.str()) + "'");
       }

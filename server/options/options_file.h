@@ -24,8 +24,7 @@ Result<std::string> read_configuration_text(const std::string& path);
 
 // Reads a TOML file whose keys are the flags' names. Errors name the place and the cause; a key
 // that is not an option is an error too.
-Result<GivenOptions> read_options_file(const std::string& path,
-                                       const std::function<bool(std::string_view)>& is_option);
+Result<GivenOptions> read_options_file(const std::string& path);
 
 // An option, and its value from the source with the highest precedence.
 struct ChosenOption {
