@@ -640,7 +640,8 @@ constexpr auto kOptions = std::to_array<Option>({
      "how long a start with an incomplete last commit waits for members that may have its writes",
      into<&Options::torn_commit_grace, Time{1ms, kHour}>, "30s"},
     {"feature-level", "N", kNewCluster,
-     "new clusters only: the highest feature level to start at; 1 lets every older version join",
+     "new clusters only: the highest feature level to start at, at least 6; servers of 0.5.0 can "
+     "join up to level 7",
      into<&Options::feature_level, Number{1, kv::kFeatureLevel}>, "8"},
     {"history-revisions", "N", kNewCluster,
      "new clusters only: maximum number of past revisions to keep (default: 100000 to 600000, in "
@@ -655,12 +656,11 @@ constexpr auto kOptions = std::to_array<Option>({
      "new clusters only: maximum size of the store (default: half of the memory that the server "
      "may use)",
      first<&kv::Settings::quota_bytes, parse_size>},
-    {"compression", "on|off", kNewCluster,
-     "new clusters only: whether values are compressed; needs feature level 6",
+    {"compression", "on|off", kNewCluster, "new clusters only: whether values are compressed",
      first<&kv::Settings::compression, parse_on_or_off>, "on"},
     {"etcd-rules", "on|off", kNewCluster,
      "new clusters only: whether etcd's rules for users and certificates apply where anchor's "
-     "differ; needs feature level 6",
+     "differ",
      set_etcd_rules, "off"},
     {"session-ttl", "DURATION", kNewCluster,
      "new clusters only: time after which an unused session expires",

@@ -151,16 +151,6 @@ Result<void> complete(Options& options) {
   }
   if (auto completed = complete_addresses(options); !completed) return completed;
   if (auto checked = complete_tls(options); !checked) return checked;
-  // The setting would be lost, and raising the level would then switch compression on.
-  if (!kv::level_has(options.feature_level, kv::Capability::kCompression) &&
-      std::ranges::count(options.first_settings, kv::SettingValue{"compression", 0}) > 0) {
-    return failure(
-        "--compression off needs feature level 6. Leave it out, and raise the level later with "
-        "'anchorctl settings feature_level=6 compression=0'");
-  }
-  if (options.asks_for_etcd_rules() &&
-      !kv::level_has(options.feature_level, kv::Capability::kEtcdRules))
-    return failure("--etcd-rules on needs feature level 6");
   if (options.dir.empty()) options.dir = "./data/" + options.id;
   if (options.heartbeat_interval * 3 >= options.election_timeout) {
     return failure("--heartbeat-interval: it must be below a third of --election-timeout");

@@ -106,7 +106,8 @@ struct Options {
 
   // Initial values of the replicated settings, used if this server bootstraps a cluster.
   std::vector<kv::SettingValue> first_settings;
-  // The highest feature level at which this server bootstraps a cluster.
+  // The highest feature level at which this server bootstraps a cluster. It may be below
+  // kv::kLowestLevel: the plan of the start refuses that only for a new cluster.
   std::uint64_t feature_level = kv::kFeatureLevel;
 
   LogLevel log_level = LogLevel::kInfo;

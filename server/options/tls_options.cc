@@ -131,9 +131,6 @@ Result<void> check_protocol(const TlsOptions& tls) {
 
 Result<void> complete_tls(Options& options) {
   TlsOptions& tls = options.tls;
-  if (tls.peer_identity == PeerIdentity::kHost &&
-      !kv::level_has(options.feature_level, kv::Capability::kEtcdMembers))
-    return failure("--peer-identity host needs feature level 5");
   tls.as_etcd = options.as_etcd;
   tls.has_plain_peer_url = !std::ranges::all_of(options.listen_peer_urls, &io::Url::tls);
   tls.has_only_plain_peer_urls = tls.has_plain_peer_url && !has_https(options.listen_peer_urls);

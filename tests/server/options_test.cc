@@ -153,11 +153,16 @@ TEST(Options, SetInitialReplicatedSettings) {
             "anchor: --quota-bytes: '1' is not from 4KiB to 16TiB");
 }
 
-TEST(Options, CompressionIsInitialSettingOfLevel6) {
+TEST(Options, CompressionIsInitialSetting) {
   EXPECT_EQ(parse({"--compression", "off"})->first_settings,
             (std::vector<kv::SettingValue>{{"compression", 0}}));
   EXPECT_TRUE(refusal({"--compression", "zstd"}).ends_with("is not one of on, off"));
-  EXPECT_TRUE(refusal({"--compression", "off", "--feature-level", "5"}).contains("level 6"));
+}
+
+TEST(Options, LowFeatureLevelIsLeftToThePlanOfTheStart) {
+  const auto options =
+      parse({"--feature-level", "1", "--compression", "off", "--etcd-rules", "on"});
+  EXPECT_EQ(options.value().feature_level, 1U);
 }
 
 TEST(Options, FileIsNamedByFlagOrEnvironment) {
