@@ -18,7 +18,6 @@
 #include "server/options/usable_cores.h"
 #include "server/process/descriptors.h"
 #include "server/process/exit_codes.h"
-#include "server/process/stop_limit.h"
 #include "server/process/system.h"
 #include "server/start/member_files.h"
 #include "server/start/ports.h"

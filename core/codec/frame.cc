@@ -1,5 +1,10 @@
 #include "core/codec/frame.h"
 
+#include <algorithm>
+#include <cstring>
+#include <string>
+#include <utility>
+
 #include "core/base/crc32c.h"
 
 namespace anchor::codec {
@@ -44,6 +49,36 @@ Result<Bytes> open_frame(const Bytes& frame) {
     return failure("the frame's checksum does not match");
   }
   return frame.slice(kFrameHeaderBytes, size);
+}
+
+Result<std::optional<Bytes>> FrameGatherer::take(ByteView& bytes) {
+  while (!bytes.empty()) {
+    const std::size_t size = std::min(frame_.size() - gathered_bytes_, bytes.size());
+    std::memcpy(frame_.data() + gathered_bytes_, bytes.data(), size);
+    gathered_bytes_ += size;
+    bytes = bytes.subspan(size);
+    if (gathered_bytes_ < frame_.size()) break;
+    if (gathered_bytes_ == kFrameHeaderBytes) {
+      if (const Result<void> grown = grow(); !grown) return std::unexpected(grown.error());
+      continue;
+    }
+    gathered_bytes_ = 0;
+    return std::exchange(frame_, Buffer(kFrameHeaderBytes)).freeze();
+  }
+  return std::nullopt;
+}
+
+// Makes room for the whole frame when its header is complete.
+Result<void> FrameGatherer::grow() {
+  const std::uint64_t size = stated_frame_bytes(frame_.span());
+  if (size == kFrameHeaderBytes || size > most_bytes_) {
+    return failure("a frame's header gives an invalid length of " + std::to_string(size) +
+                   " bytes");
+  }
+  Buffer grown(size);
+  std::memcpy(grown.data(), frame_.data(), frame_.size());
+  frame_ = std::move(grown);
+  return {};
 }
 
 }  // namespace anchor::codec

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <expected>
+#include <optional>
 #include <utility>
 
 #include "core/base/bytes.h"
@@ -48,5 +50,23 @@ auto decode_frame(const Bytes& frame, const Read& read)
   return wire::read_flat<Root>(std::move(*message), [&](typename Root::Reader reader,
                                                         const Bytes&) { return read(reader); });
 }
+
+// Assembles the frames of a file from pieces of any size. The pieces may be untrusted.
+class FrameGatherer {
+ public:
+  explicit FrameGatherer(std::uint64_t most_bytes) : most_bytes_(most_bytes) {}
+
+  // Takes bytes for the next frame from the front of `bytes`. Returns nullopt if the frame is still
+  // incomplete. The caller must verify the frame's checksum. An error is final.
+  Result<std::optional<Bytes>> take(ByteView& bytes);
+
+ private:
+  Result<void> grow();
+
+  std::uint64_t most_bytes_;  // maximum size of a frame
+  // The frame that is being assembled; only its header until that is complete.
+  Buffer frame_{kFrameHeaderBytes};
+  std::size_t gathered_bytes_ = 0;
+};
 
 }  // namespace anchor::codec

@@ -47,4 +47,7 @@ class Metrics {
   std::vector<prometheus::MetricFamily> families_;
 };
 
+// Adds the series process_* that Prometheus's libraries have. Changes the prefix of `metrics`.
+void collect_process_series(Metrics& metrics);
+
 }  // namespace anchor::server

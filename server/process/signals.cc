@@ -1,16 +1,18 @@
 #include "server/process/signals.h"
 
+#include <poll.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <csignal>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include "io/system/controlling_terminal.h"
 #include "io/system/last_word.h"
 #include "server/process/exit_codes.h"
 #include "server/process/service_manager.h"
-#include "server/process/stop_limit.h"
 
 namespace anchor::server {
 namespace {
@@ -23,6 +25,27 @@ void mask_hangups(int how) {
   ::sigemptyset(&hangup);
   ::sigaddset(&hangup, SIGHUP);
   ::pthread_sigmask(how, &hangup, nullptr);
+}
+
+// Writes nothing that could block.
+void end_overdue_stop(int /*signal*/) {
+  constexpr std::string_view kMessage =
+      "anchor: the stop did not finish in time, so the server exits now. No acknowledged write is "
+      "lost; check whether the disk has stalled\n";
+  pollfd output{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
+  if (::poll(&output, 1, 0) == 1)
+    std::ignore = ::write(STDERR_FILENO, kMessage.data(), kMessage.size());
+  io::leave_last_word({.code = kExitFailed});
+  ::_exit(kExitFailed);
+}
+
+std::atomic<bool> stop_has_begun = false;
+// The handler of the loop, which is the same for each signal.
+std::atomic<void (*)(int)> loops_handler = nullptr;
+
+void limit_stop_and_tell_loop(int signal) {
+  limit_stop();
+  loops_handler.load()(signal);
 }
 
 }  // namespace
@@ -104,6 +127,23 @@ void Signals::shut_down() {
   after_hangup_.stop();
   ServiceManager::stopping();
   handlers_.shut_down();
+}
+
+void limit_stop() {
+  if (stop_has_begun.exchange(true)) return;
+  std::signal(SIGALRM, end_overdue_stop);
+  ::alarm(static_cast<unsigned>(kLongestStop.count()));
+}
+
+bool is_stop_limited() {
+  return stop_has_begun;
+}
+
+void limit_stop_from(int signal) {
+  struct sigaction action{};
+  ::sigaction(signal, nullptr, &action);
+  loops_handler = std::exchange(action.sa_handler, limit_stop_and_tell_loop);
+  ::sigaction(signal, &action, nullptr);
 }
 
 }  // namespace anchor::server
