@@ -19,6 +19,7 @@
 #include "server/process/descriptors.h"
 #include "server/process/exit_codes.h"
 #include "server/process/system.h"
+#include "server/process/warnings.h"
 #include "server/start/member_files.h"
 #include "server/start/ports.h"
 #include "server/start/start_errors.h"
@@ -135,8 +136,7 @@ bool Server::run(const std::function<void()>& listening) {
     sampler_.start();
     begin();
     tick_timer_.start(0ms, ClusterMonitor::kTickInterval);
-    // Without waiting for a leader: servers that are started in turn would wait for each other.
-    if (!options_.as_etcd) service_manager_.ready();
+    lifecycle_.listening();
   } else {
     shutdown_.close();
   }
@@ -230,7 +230,7 @@ void Server::tick() {
   clients_.tick();
   tls_.tick();
   consent_.tick();
-  if (options_.as_etcd && !shutdown_.begun()) follow_etcd_lifecycle();
+  if (node_) lifecycle_.follow_member([this] { return can_serve(); }, node_->removed());
   if (history_.mending() && node_ && !node_->mends() && directory_.is_at_its_path())
     history_.set_mending(false);
   const Instant now = io::loop_time(loop_.get());
@@ -253,19 +253,9 @@ void Server::reload() {
   log_.warn("received SIGHUP: nothing was reloaded; restart this server to apply new options");
 }
 
-// An alarm does not delay the readiness: systemd would end the server that must clear it.
-void Server::follow_etcd_lifecycle() {
-  if (!node_) return;
-  const auto fails = [](const HealthCheck& check) { return check.failure && !check.bearable; };
-  if (!service_manager_.is_ready() && std::ranges::none_of(health(), fails))
-    service_manager_.ready();
-  if (!node_->removed()) return;
-  log_.warn(
-      "shutting down: this member was removed from its cluster. To join again, empty the "
-      "whole directory " +
-      options_.dir + ", not only 'member', and run 'etcdctl member add'");
-  ServiceManager::stopping();
-  shutdown_.begin();
+bool Server::can_serve() const {
+  return std::ranges::none_of(
+      health(), [](const HealthCheck& check) { return check.failure && !check.bearable; });
 }
 
 std::vector<HealthCheck> Server::health() const {
@@ -284,30 +274,22 @@ std::vector<HealthCheck> Server::health() const {
 
 std::vector<monitor::Warning> Server::warnings() const {
   std::vector<monitor::Warning> all = tls_.certificates().warnings();
+  const auto add = [&all](std::optional<monitor::Warning> warning) {
+    if (warning) all.push_back(*std::move(warning));
+  };
   if (auto shortage = connection_log_.lasting_shortage()) all.push_back({*std::move(shortage)});
   std::ranges::move(tls_warnings(options_), std::back_inserter(all));
   std::ranges::move(tls_warnings(transport_), std::back_inserter(all));
-  if (auto damage = history_.warning(unix_seconds())) all.push_back(*std::move(damage));
-  if (auto port = consent_.warning()) all.push_back(*std::move(port));
+  add(history_.warning(unix_seconds()));
+  add(consent_.warning());
   if (!addresses_) return all;
-  if (const auto why = node_->no_leader(); why && !why->damaged.empty()) {
-    all.push_back({"gets no vote from " + raft::names_of(why->damaged) + ", whose data is damaged",
-                   std::string(raft::kMajorityDamagedAdvice)});
-  }
-  if (auto vanished = node_->files().warning()) all.push_back(*std::move(vanished));
-  if (auto clock = node_->clock().warning()) all.push_back(*std::move(clock));
-  if (quota_.warning()) all.push_back(*quota_.warning());
+  add(damaged_voters_warning(node_->no_leader()));
+  add(node_->files().warning());
+  add(node_->clock().warning());
+  add(quota_.warning());
   if (auto doubt = admission_.doubt_about_cluster()) all.push_back({*std::move(doubt)});
-  if (!addresses_->refusal().empty()) {
-    all.push_back({addresses_->refusal(),
-                   options_.as_etcd
-                       ? "correct its --initial-advertise-peer-urls and --advertise-client-urls"
-                       : "correct its --advertise and --http-advertise"});
-  }
-  if (node_->snapshots().fails()) {
-    all.push_back({"cannot save a snapshot, so its log grows",
-                   "check its disk; 'anchorctl events' has the error"});
-  }
+  add(address_warning(addresses_->refusal(), options_));
+  add(snapshot_warning(node_->snapshots().fails()));
   return all;
 }
 

@@ -18,6 +18,7 @@
 #include "server/node/quota_check.h"
 #include "server/options/options.h"
 #include "server/process/connection_log.h"
+#include "server/process/lifecycle.h"
 #include "server/process/server_log.h"
 #include "server/process/service_manager.h"
 #include "server/process/shutdown.h"
@@ -60,7 +61,7 @@ class Server {
   bool turn();
   void tick();
   void reload();
-  void follow_etcd_lifecycle();
+  bool can_serve() const;
   std::vector<HealthCheck> health() const;
   std::vector<monitor::Warning> warnings() const;
   NodeStatus::Repairs repairs() const;
@@ -109,6 +110,7 @@ class Server {
   Turns turns_;
   io::Timer tick_timer_;
   Shutdown shutdown_;
+  Lifecycle lifecycle_{options_, service_manager_, shutdown_, log_};
   io::Timer phase_limit_{loop_.get(), [this] { abandon_phase(); }};
   std::optional<Signals> signals_;  // from listening until closing
 };
