@@ -640,7 +640,7 @@ constexpr auto kOptions = std::to_array<Option>({
      "how long a start with an incomplete last commit waits for members that may have its writes",
      into<&Options::torn_commit_grace, Time{1ms, kHour}>, "30s"},
     {"feature-level", "N", kNewCluster,
-     "new clusters only: the highest feature level to start at, at least 6; servers of 0.5.0 can "
+     "new clusters only: the highest feature level to start at, 6 or higher; servers of 0.5.0 can "
      "join up to level 7",
      into<&Options::feature_level, Number{1, kv::kFeatureLevel}>, "8"},
     {"history-revisions", "N", kNewCluster,
