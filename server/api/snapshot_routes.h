@@ -1,9 +1,9 @@
 #pragma once
 
 #include "io/http/http_message.h"
+#include "server/api/purge_requests.h"
 #include "server/requests/request_parts.h"
 #include "server/streams/log_requests.h"
-#include "server/streams/purge_requests.h"
 #include "server/streams/snapshot_requests.h"
 
 namespace anchor::server {

@@ -12,6 +12,7 @@
 #include "server/access/authenticator.h"
 #include "server/access/etcd_rule_warnings.h"
 #include "server/api/event_routes.h"
+#include "server/api/purge_requests.h"
 #include "server/clients/client_port.h"
 #include "server/clients/cluster_monitor.h"
 #include "server/clients/etcd_series.h"
@@ -22,7 +23,6 @@
 #include "server/process/server_log.h"
 #include "server/routes/routes.h"
 #include "server/streams/cluster_history.h"
-#include "server/streams/purge_requests.h"
 #include "server/streams/stored_record.h"
 
 namespace anchor::server {

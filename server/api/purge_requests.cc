@@ -1,4 +1,4 @@
-#include "server/streams/purge_requests.h"
+#include "server/api/purge_requests.h"
 
 #include <algorithm>
 #include <array>
