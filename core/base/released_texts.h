@@ -1,16 +1,11 @@
 #pragma once
 
-// The only place that decides by the text of an error. Released programs send these errors without
-// a kind, and search for the same words. So the words must never change.
+// The only place that decides by a text. Servers of 0.5.0 send these states without a kind, and
+// search for the same words. So the words must not change while that release is supported.
 
 #include <string_view>
 
 namespace anchor::released_text {
-
-// For the message of the error `forbidden`: the user may not use this session or lease.
-inline bool says_not_owner(std::string_view message) {
-  return message.contains("does not own");
-}
 
 // For a leader's refusal of a forwarded change: the user is missing, and not the role.
 inline bool says_no_such_user(std::string_view message) {

@@ -7,7 +7,6 @@
 #include "io/tls/secrets.h"
 #include "server/access/credentials.h"
 #include "server/options/written_text.h"
-#include "server/requests/api_errors.h"
 
 namespace anchor::server {
 namespace {
@@ -30,8 +29,7 @@ Result<kv::AccessChanged> root_token_outcome(const Outcome& outcome) {
   if (applied == nullptr) return failure("no leader has confirmed the change");
   if (const auto* changed = std::get_if<kv::AccessChanged>(&applied->result)) return *changed;
   const auto* refused = std::get_if<kv::ChangeRefused>(&applied->result);
-  return failure(refused != nullptr ? change_refused(*refused).message
-                                    : "this cluster has no users");
+  return failure(refused != nullptr ? refused->message : "this cluster has no users");
 }
 
 }  // namespace

@@ -528,7 +528,6 @@ ApiError access_denied(const kv::Denied& denied, bool names_keys) {
   if (denied.right == kv::Right::kUser)
     return unauthenticated("the request has no credentials, or they were revoked");
   std::string message = "the user " + in_quotes(denied.user);
-  // Released clients search for "does not own".
   message += denied.right == kv::Right::kOwner
                  ? " does not own this lease or session, may not write all keys of the lease, or "
                    "may not read the session's last "
@@ -566,18 +565,7 @@ ApiError passwords_busy() {
 }
 
 ApiError change_refused(const kv::ChangeRefused& refused) {
-  // The store's texts are part of its results, which released feature levels have frozen.
-  constexpr std::array<std::pair<std::string_view, std::string_view>, 4> kRewordings{{
-      {"the right root", "the 'root' permission"},
-      {"that right", "that permission"},
-      {"no right on", "no permission on"},
-      {"its rights", "its permissions"},
-  }};
-  std::string message = refused.message;
-  for (const auto& [frozen, shown] : kRewordings) {
-    if (const std::size_t at = message.find(frozen); at != std::string::npos)
-      message.replace(at, frozen.size(), shown);
-  }
+  const std::string& message = refused.message;
   const auto conflict = [&](std::string_view code) {
     return ApiError{.status = 409, .code = code, .message = message};
   };

@@ -153,7 +153,7 @@ class Access::Editor {
 
   Edited operator()(const RecoverRoot& recover) {
     const User* root = tables_.oldest_root();
-    if (root == nullptr) return declined(Reason::kNotFound, "no user has the right root");
+    if (root == nullptr) return declined(Reason::kNotFound, "no user has the 'root' permission");
     User user = *take(root->name);
     // The command is repeated if its outcome was unknown.
     std::erase_if(user.tokens,
@@ -287,7 +287,7 @@ class Access::Editor {
     };
     const bool named = valid_name(role.name) || allows_etcd_name(role.name, original_.roles());
     if (!named || !std::ranges::all_of(role.rights, for_roles)) {
-      return declined(Reason::kInvalid, "the role's name or one of its rights is invalid");
+      return declined(Reason::kInvalid, "the role's name or one of its permissions is invalid");
     }
     if (role.read.size() + role.write.size() > kMaxRangesPerRole) {
       return over_limit("a role", kMaxRangesPerRole, "prefixes and ranges");
@@ -392,9 +392,9 @@ std::expected<AccessChanged, ChangeRefused> Access::apply(const ChangeAccess& co
   auto changed = std::move(editor).finish(1);
   const bool needs_root = !command.as_etcd || enabled();
   if (needs_root && changed->oldest_root() == nullptr && tables_->oldest_root() != nullptr) {
-    return declined(
-        Reason::kLastRoot,
-        "no user with the right root would remain: give that right to another user first");
+    return declined(Reason::kLastRoot,
+                    "no user with the 'root' permission would remain: give that permission to "
+                    "another user first");
   }
   tables_ = std::move(changed);
   done->enabled = enabled();

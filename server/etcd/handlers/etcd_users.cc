@@ -210,7 +210,7 @@ Status status_of_refusal(Method method, const kv::ChangeRefused& refused, bool e
     case Reason::kLevelUnknown:
       break;
   }
-  return {Code::kFailedPrecondition, text_of(refused)};
+  return {Code::kFailedPrecondition, refused.message};
 }
 
 void propose(Calls& calls, const Call& call, Method method, kv::ChangeAccess change) {

@@ -70,7 +70,7 @@ Status status_of(const kv::CommandResult& result) {
     return needs_level("returning more than 2 MiB of previous values");
   }
   if (const auto* refused = std::get_if<kv::ChangeRefused>(&result))
-    return {Code::kInvalidArgument, text_of(*refused)};
+    return {Code::kInvalidArgument, refused->message};
   // The request was checked by the rules of level 4, so only a lower level finds it invalid.
   if (std::holds_alternative<kv::InvalidCommand>(result)) return needs_level("this request");
   return {Code::kInternal, "the store's answer does not fit the request"};
@@ -115,10 +115,6 @@ Status needs_level(std::string_view what, kv::Capability capability) {
   return {Code::kFailedPrecondition,
           std::string(what) + " needs feature level " + level +
               ": upgrade all servers, then run 'anchorctl settings feature_level=" + level + "'"};
-}
-
-std::string text_of(const kv::ChangeRefused& refused) {
-  return server::change_refused(refused).message;
 }
 
 Status worth_repeating(Status status) {

@@ -41,8 +41,6 @@ Status login_failed();
 // `what` is the subject of "needs feature level".
 Status needs_level(std::string_view what,
                    kv::Capability capability = kv::Capability::kExtendedCommands);
-// Returns the message that anchor's own API has for the refusal.
-std::string text_of(const kv::ChangeRefused& refused);
 
 // Returns the refusal in a form after which clients repeat the call, if it is one of overload. For
 // logins and renewals of leases, without which clients give up their watches and leases.
