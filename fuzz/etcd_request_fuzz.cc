@@ -12,9 +12,9 @@
 namespace anchor::etcd {
 namespace {
 
-kv::Store store_with_keys(std::uint64_t level) {
+kv::Store store_with_keys() {
   kv::Store store;
-  store.apply(kv::ChangeSettings{{{"feature_level", level}}});
+  store.apply(kv::ChangeSettings{{{"feature_level", kv::kFeatureLevel}}});
   store.apply(kv::GrantLease{10s});
   for (const char* key : {"a", "b", "a", "c", "ab"}) {
     store.apply(kv::Put{key, Bytes::copy_of(key), kv::Always{}, false, kv::LeaseId(key[0] == 'c')});
@@ -32,32 +32,27 @@ pb::TxnResponse response_in(Form form, const FinishedTransaction& finished) {
   return response;
 }
 
-void run(const pb::TxnRequest& request, std::uint64_t level) {
-  const auto translated = translate(request, level);
+void run(const pb::TxnRequest& request) {
+  const auto translated = translate(request);
   if (!translated) return;
-  const kv::Transaction& transaction = translated->transaction;
-  kv::Store store = store_with_keys(level);
+  const kv::Transaction& transaction = *translated;
+  kv::Store store = store_with_keys();
   const Bytes entry = kv::encode_command(transaction);
   ANCHOR_ASSERT(kv::decode_command(entry).value() == kv::Command(transaction));
   const kv::CommandResult result =
       kv::only_reads(transaction) ? store.evaluate(transaction, {}) : store.apply(entry);
-  ANCHOR_ASSERT(!kv::level_has(level, kv::Capability::kExtendedCommands) ||
-                !std::holds_alternative<kv::InvalidCommand>(result));
+  ANCHOR_ASSERT(!std::holds_alternative<kv::InvalidCommand>(result));
   ANCHOR_ASSERT(store.digest() == store.recomputed_digest());
   const auto* done = std::get_if<kv::TransactionDone>(&result);
   // The JSON of a larger response could exceed the limits for a request.
   if (done == nullptr || done->results.size() > 256) return;
-  const FinishedTransaction finished{request, translated->uses_views, false, *done};
+  const FinishedTransaction finished{request, false, *done};
   ANCHOR_ASSERT(response_in(Form::kGrpc, finished).SerializeAsString() ==
                 response_in(Form::kJson, finished).SerializeAsString());
 }
 
 void parse(std::string_view input, Form form) {
-  if (pb::TxnRequest request; !decode(input, form, request)) {
-    run(request, 1);
-    run(request, kv::level_of(kv::Capability::kExtendedCommands));
-    run(request, kv::kFeatureLevel);
-  }
+  if (pb::TxnRequest request; !decode(input, form, request)) run(request);
   // The size chooses among the other methods.
   const auto method = static_cast<Method>(input.size() % std::to_underlying(Method::kVersion));
   audited_details({method, form, false, {}, decode_request(method, form, Bytes::copy_of(input))});

@@ -140,8 +140,7 @@ void check_accepted(const ReplicaRequest& request, std::string_view target) {
   } else if (const auto* erase = std::get_if<kv::Delete>(&command.body)) {
     check_key(erase->key, target);
   } else if (const auto* transaction = std::get_if<kv::Transaction>(&command.body)) {
-    ANCHOR_ASSERT(
-        kv::fault_in(*transaction, kv::level_of(kv::Capability::kExtendedCommands)).empty());
+    ANCHOR_ASSERT(kv::fault_in(*transaction, kv::kLowestLevel).empty());
   }
   ANCHOR_ASSERT(!kv::only_leaders_propose(command.body));
 }

@@ -75,8 +75,7 @@ Authenticator::Verdict Authenticator::judge(Attempt& attempt) {
 // one even before access control is switched on, and a login fails for the time being if this
 // server cannot tell. But for etcd's scripts, a successful login means that access control is on.
 Authenticator::Verdict Authenticator::judge_early_login(Attempt& attempt) {
-  const kv::Settings& settings = node_->settings();
-  if (settings.has(kv::Capability::kRenewedLogins) && !settings.follows_etcd()) {
+  if (!node_->settings().follows_etcd()) {
     Verdict verdict = identify(attempt);
     const auto* error = std::get_if<ApiError>(&verdict);
     const auto* caller = std::get_if<Caller>(&verdict);
@@ -120,9 +119,7 @@ void Authenticator::renew_if_due(const HeldLogin& login, const Caller& caller, s
   const kv::Store& store = node_->store();
   const std::uint64_t end = login_times_.end(now);
   if (!login_times_.is_due(store.logins().expires_s(login.number), now) ||
-      node_->access().user_of(caller) == nullptr ||
-      !store.settings().has(kv::Capability::kRenewedLogins) ||
-      !renewing_.insert(login.number).second) {
+      node_->access().user_of(caller) == nullptr || !renewing_.insert(login.number).second) {
     return;
   }
   node_->submit(kv::Command(kv::LogIn{login.hash, now, end, login.number}), caller,

@@ -360,11 +360,9 @@ ReplicaRequest with_secrets(AccessRequest request, const std::string& password_h
   } else if (request.password) {
     std::get<kv::ChangeUser>(change).password_hash = password_hash;
   }
-  const auto subject = request.command.is_of_own_credential() ? AccessAnswer::Subject::kOwnChange
-                                                              : AccessAnswer::Subject::kChange;
   ReplicaRequest write = json_write(std::move(request.command));
-  write.answer.access =
-      std::make_shared<AccessAnswer>(AccessAnswer{.subject = subject, .token = token});
+  write.answer.access = std::make_shared<AccessAnswer>(
+      AccessAnswer{.subject = AccessAnswer::Subject::kChange, .token = token});
   return write;
 }
 

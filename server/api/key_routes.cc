@@ -266,7 +266,6 @@ class KvParser {
     if (!large_) return value_too_large();
     if (request_.body.size() > kv::kLargeValueBytes) return value_too_large(kv::kLargeValueBytes);
     if (ttl_ != Duration()) return bad_parameter("a value above 1 MiB takes a lease, but no ttl");
-    answer_.is_extended = true;
     if (tags_) return std::nullopt;
     if (std::holds_alternative<kv::Always>(condition_)) {
       tags_ = {.revisions = {}, .matches = false};

@@ -60,16 +60,8 @@ struct OutcomeRenderer {
   }
   io::HttpResponse operator()(const kv::InvalidCommand&) const {
     if (options.needs_prefix_changes) return error(prefix_changes_need_level());
-    if (options.needs_compression) return error(compression_needs_level());
-    if (options.needs_etcd_rules) return error(etcd_rules_need_level());
     // The route has checked everything else about the settings.
-    if (options.changes_settings) return error(feature_level_lowered());
-    if (options.has_long_list) return error(long_transaction_needs_level());
-    if (options.is_extended) return error(extended_commands_needed());
-    if (options.access && options.access->subject == AccessAnswer::Subject::kOwnChange) {
-      return error(own_credentials_need_level());
-    }
-    return error(options.access ? feature_level_too_low() : command_refused());
+    return error(options.sets_level ? feature_level_lowered() : command_refused());
   }
   io::HttpResponse operator()(const kv::Denied& denied) const {
     return error(access_denied(denied));
@@ -120,8 +112,7 @@ struct OutcomeRenderer {
 
 ReplicaRequest json_write(kv::CommandBody body, const std::optional<kv::SessionWrite>& session) {
   ReplicaRequest request;
-  request.answer = {
-      .writes = true, .error_style = ErrorStyle::kJson, .is_extended = kv::is_extended(body)};
+  request.answer = {.writes = true, .error_style = ErrorStyle::kJson};
   request.body = kv::Command(std::move(body), session);
   return request;
 }

@@ -27,7 +27,7 @@ struct PageOptions {
 
 // What the answer to a request under /auth shows.
 struct AccessAnswer {
-  enum class Subject : std::uint8_t { kStatus, kUsers, kRoles, kChange, kOwnChange };
+  enum class Subject : std::uint8_t { kStatus, kUsers, kRoles, kChange };
   Subject subject{};
   std::string name{};   // of one user or role; empty for all
   std::string token{};  // a new token, which only this answer contains
@@ -45,13 +45,9 @@ struct AnswerOptions {
   // The write is in a transaction that compares the key's revision with several entity tags
   // (key_routes.cc).
   bool compares_tags = false;
-  bool changes_settings = false;
-  bool needs_compression = false;     // the command is invalid without kv::Capability::kCompression
-  bool needs_etcd_rules = false;      // or without kv::Capability::kEtcdRules
-  bool needs_prefix_changes = false;  // or without kv::Capability::kPrefixChanges
-  bool has_long_list = false;         // or may be without kv::Capability::kLongTransactions
-  bool is_extended = false;  // the command is invalid without kv::Capability::kExtendedCommands
-  kv::LeaseId lease{};       // the one asked about, or the one that such a write gives the key
+  bool sets_level = false;
+  bool needs_prefix_changes = false;  // the command is invalid without that kv::Capability
+  kv::LeaseId lease{};  // the one asked about, or the one that such a write gives the key
   PageOptions page{};
   std::shared_ptr<const AccessAnswer> access{};
 };

@@ -32,27 +32,14 @@ std::expected<ReplicaRequest, ApiError> parse_change_settings(const io::HttpRequ
     }
     change.values.push_back({name, *value});
   }
-  const auto named = [&](const char* name) {
-    return std::ranges::find(change.values, name, &kv::SettingValue::name);
-  };
-  const auto level = named("feature_level");
-  for (const kv::Setting& setting : kv::kSettings) {
-    const std::string name(setting.name);
-    if (level == change.values.end() || named(name.c_str()) == change.values.end()) continue;
-    if (setting.level == 1 || level->value >= setting.level) continue;
-    fields->check(name.c_str(),
-                  failure("needs feature_level " + std::to_string(setting.level) +
-                          ", but the request names level " + std::to_string(level->value)));
-  }
-  const bool needs_compression = named("compression") != change.values.end();
-  const bool needs_etcd_rules = named("etcd_rules") != change.values.end();
   if (auto error = fields->error()) return std::unexpected(*std::move(error));
-  const bool expands_values = needs_compression && named("compression")->value == 0;
+  const bool expands_values =
+      std::ranges::contains(change.values, kv::SettingValue{"compression", 0});
+  const bool sets_level =
+      std::ranges::contains(change.values, "feature_level", &kv::SettingValue::name);
   ReplicaRequest write = json_write(std::move(change));
   write.expands_values = expands_values && !forced;
-  write.answer.needs_compression = needs_compression;
-  write.answer.needs_etcd_rules = needs_etcd_rules;
-  write.answer.changes_settings = true;
+  write.answer.sets_level = sets_level;
   return write;
 }
 

@@ -229,11 +229,8 @@ std::expected<ReplicaRequest, ApiError> parse_transaction(const io::HttpRequest&
   auto transaction = read_transaction(request);
   if (!transaction) return std::unexpected(std::move(transaction.error()));
   const bool large = returns_items(*transaction);
-  const std::size_t longest = std::max(
-      {transaction->compare.size(), transaction->success.size(), transaction->failure.size()});
   ReplicaRequest parsed = json_write(*std::move(transaction), *session);
   parsed.answer.large = large;
-  parsed.answer.has_long_list = longest > kv::kTransactionOperations;
   return parsed;
 }
 

@@ -329,20 +329,6 @@ ApiError state_unmet(kv::Unmet::Reason reason) {
   }
   return command_refused();
 }
-ApiError extended_commands_needed() {
-  return {.status = 409,
-          .code = "feature_level",
-          .message =
-              "this request needs feature level 4: upgrade all servers, then run 'anchorctl "
-              "settings feature_level=4', which cannot be undone"};
-}
-ApiError long_transaction_needs_level() {
-  return {.status = 409,
-          .code = "feature_level",
-          .message =
-              "such a long transaction needs feature level 5: upgrade all servers, then run "
-              "'anchorctl settings feature_level=5', which cannot be undone"};
-}
 ApiError prefix_changes_need_level() {
   return {.status = 409,
           .code = "feature_level",
@@ -350,23 +336,6 @@ ApiError prefix_changes_need_level() {
               "adding and removing single prefixes needs feature level 8; nothing was changed. "
               "Replace the whole list with PUT, or upgrade all servers and run 'anchorctl "
               "settings feature_level=8', which cannot be undone"};
-}
-
-ApiError compression_needs_level() {
-  return {.status = 409,
-          .code = "feature_level",
-          .message =
-              "compression needs feature level 6; nothing was changed. Upgrade all servers, then "
-              "run 'anchorctl settings feature_level=6', which cannot be undone. Add "
-              "'compression=0' to that command to keep values plain"};
-}
-
-ApiError etcd_rules_need_level() {
-  return {.status = 409,
-          .code = "feature_level",
-          .message =
-              "etcd_rules needs feature level 6; nothing was changed. Upgrade all servers, then "
-              "run 'anchorctl settings feature_level=6', which cannot be undone"};
 }
 
 ApiError lease_not_found() {
@@ -593,22 +562,6 @@ ApiError feature_level_lowered() {
           .message =
               "the cluster has a higher feature level, which includes this one and cannot be "
               "lowered; no setting was changed"};
-}
-
-ApiError feature_level_too_low() {
-  return {.status = 409,
-          .code = "feature_level",
-          .message =
-              "users and roles need feature level 2: upgrade all servers, then run 'anchorctl "
-              "settings feature_level=2', which cannot be undone"};
-}
-
-ApiError own_credentials_need_level() {
-  return {.status = 409,
-          .code = "feature_level",
-          .message =
-              "users can replace their own password or token from feature level 5 on: upgrade all "
-              "servers, then run 'anchorctl settings feature_level=5', which cannot be undone"};
 }
 
 ApiError insecure_peers(const std::vector<raft::ServerId>& members) {

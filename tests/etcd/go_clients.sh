@@ -161,11 +161,6 @@ echo "Snapshots"
 start_anchor
 run_tests TestSnapshot
 
-echo "At feature level 1"
-start_both --feature-level 1
-run_tests TestDifferential -old-level
-run_tests TestOldLevel
-
 echo "Logins while access control is off"
 run_early_login_tests
 

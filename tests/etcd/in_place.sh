@@ -204,7 +204,6 @@ way_in() {
   expect_same_store first
   await_log 1 "Compact needs the 'operate' permission, which these users lack: anna"
   discard_m1
-  expect '.*need feature level 5.*' import etcd.db --feature-level 4
   expect ".*needs the 'operate' permission, which these users lack: anna.*" import etcd.db
   start 1 new 1
   expect_same_store first

@@ -19,10 +19,8 @@ nlohmann::json shown(const kv::Store& store) {
   return nlohmann::json::parse(body_of(render_compression(store, Caller())));
 }
 
-TEST(CompressionRoutes, ChangesNeedFeatureLevel6) {
-  kv::Store store;
-  expect_error(send(store, kPut, kExcluded, R"({"excluded":[]})"), 409, "feature_level");
-  expect_error(send(store, kPost, "/compression/retire"), 409, "feature_level");
+TEST(CompressionRoutes, CompressionIsUnavailableUntilTheLevelIsRaised) {
+  const kv::Store store;
   EXPECT_EQ(shown(store)["available"], false);
   EXPECT_EQ(shown(store)["enabled"], false);
 }

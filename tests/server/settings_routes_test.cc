@@ -24,28 +24,22 @@ TEST(SettingsRoutes, PutChangesSomeSettingsAndReturnsAll) {
             "the field 'session_count': must be from 1 to 100000");
 }
 
-TEST(SettingsRoutes, CompressionNeedsFeatureLevel6) {
-  kv::Store store;
-  const auto put = [&](std::string_view body) {
-    const ReplicaRequest request = parse_kv(kPut, "/settings", {}, body);
-    return render(WriteApplied{store.apply(std::get<kv::Command>(request.body))}, request.answer,
-                  std::nullopt);
-  };
-  expect_error(put(R"({"compression":0})"), 409, "feature_level");
-  EXPECT_TRUE(body_of(put(R"({"compression":0})")).contains("compression needs feature level 6"));
-  EXPECT_EQ(error_of(refusal(kPut, "/settings", {}, R"({"compression":0,"feature_level":5})")),
-            "the field 'compression': needs feature_level 6, but the request names level 5");
-  EXPECT_TRUE(body_of(put(R"({"compression":0,"feature_level":6})")).contains("\"compression\":0"));
+HttpResponse put_settings(kv::Store& store, std::string_view body) {
+  const ReplicaRequest request = parse_kv(kPut, "/settings", {}, body);
+  return render(WriteApplied{store.apply(std::get<kv::Command>(request.body))}, request.answer,
+                std::nullopt);
 }
 
-TEST(SettingsRoutes, EtcdRulesNeedFeatureLevel6AndAreShownIfSet) {
+TEST(SettingsRoutes, LevelRisesTogetherWithItsSettingsAndNeverFalls) {
   kv::Store store;
-  const auto put = [&](std::string_view body) {
-    const ReplicaRequest request = parse_kv(kPut, "/settings", {}, body);
-    return body_of(render(WriteApplied{store.apply(std::get<kv::Command>(request.body))},
-                          request.answer, std::nullopt));
-  };
-  EXPECT_TRUE(put(R"({"etcd_rules":1})").contains("etcd_rules needs feature level 6"));
+  EXPECT_TRUE(body_of(put_settings(store, R"({"compression":0,"feature_level":7})"))
+                  .contains(R"("compression":0)"));
+  expect_error(put_settings(store, R"({"feature_level":6})"), 409, "feature_level");
+}
+
+TEST(SettingsRoutes, EtcdRulesAreShownIfSet) {
+  kv::Store store;
+  const auto put = [&](std::string_view body) { return body_of(put_settings(store, body)); };
   EXPECT_TRUE(put(R"({"etcd_rules":1,"feature_level":6})").contains(R"("etcd_rules":1})"));
   EXPECT_TRUE(put(R"({"etcd_rules":0})").contains(R"("compression":1})"));
 }
@@ -57,7 +51,7 @@ TEST(SettingsRoutes, InsecurePeersIsOnlyShown) {
                   .contains(R"("etcd_rules":0,"insecure_peers":1})"));
 }
 
-TEST(CompactRoute, NeedsRevisionAndFeatureLevel4) {
+TEST(CompactRoute, NeedsRevisionThatIsNeitherCompactedNorInTheFuture) {
   for (const char* target : {"/compact", "/compact?revision=0", "/compact?revision=x"}) {
     EXPECT_TRUE(refusal(kPost, target).starts_with("400 ")) << target;
   }
@@ -66,9 +60,7 @@ TEST(CompactRoute, NeedsRevisionAndFeatureLevel4) {
     return answer(kPost, target,
                   WriteApplied{store.apply(std::get<kv::Command>(parse_kv(kPost, target).body))});
   };
-  expect_error(compact("/compact?revision=1"), 409, "feature_level");
-  store.apply(
-      kv::ChangeSettings{{{"feature_level", kv::level_of(kv::Capability::kExtendedCommands)}}});
+  store.apply(kv::ChangeSettings{{{"feature_level", kv::kLowestLevel}}});
   EXPECT_EQ(body_of(compact("/compact?revision=1")), "{\"revision\":1}\n");
   expect_error(compact("/compact?revision=1"), 410, "compacted");
   expect_error(compact("/compact?revision=2"), 400, "bad_parameter");

@@ -27,14 +27,12 @@ bool returns_many(const pb::TxnRequest& request) {
 // Runs `finished->request`, and fills in the rest of `finished`.
 void run_transaction(Calls& calls, const Call& call,
                      const std::shared_ptr<FinishedTransaction>& finished) {
-  auto translated =
-      translate(finished->request, calls.store().settings().feature_level, calls.limits());
+  auto translated = translate(finished->request, calls.limits());
   if (!translated) return calls.fail(call, translated.error());
-  kv::Transaction& transaction = translated->transaction;
+  kv::Transaction& transaction = *translated;
   if (calls.http().crowded(call.caller) && returns_many(finished->request)) {
     return calls.fail(call, too_many_requests());
   }
-  finished->uses_views = translated->uses_views;
   RequestBody body;
   if (kv::returns_items(transaction)) calls.read_begun(call);
   if (kv::only_reads(transaction)) {

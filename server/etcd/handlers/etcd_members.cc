@@ -140,12 +140,8 @@ std::expected<std::string, Status> address_for(const Calls& calls,
                                                const raft::Member* moving) {
   const auto urls = io::parse_urls(texts);
   if (!urls) return std::unexpected(invalid("given member URLs are invalid"));
-  if (!calls.store().settings().has(kv::Capability::kEtcdMembers))
-    return std::unexpected(needs_level("this change of the members", kv::Capability::kEtcdMembers));
   for (const io::Url& url : *urls) {
-    if (url.socket_path.empty()) continue;
-    // Released servers would dial a socket's name with TCP.
-    if (url.address.port == 0 || !calls.store().settings().has(kv::Capability::kEtcdRules))
+    if (!url.socket_path.empty() && url.address.port == 0)
       return std::unexpected(invalid("given member URLs are invalid"));
   }
   for (const raft::Member& other : calls.node().raft().configuration().members) {

@@ -231,8 +231,6 @@ void propose(Calls& calls, const Call& call, Method method, kv::ChangeAccess cha
 }
 
 std::optional<Status> obstacle_to(const Calls& calls, Method method) {
-  if (!calls.store().settings().has(kv::Capability::kEtcdUsers))
-    return needs_level("changing users and roles through etcd's API", kv::Capability::kEtcdUsers);
   if (method != Method::kAuthEnable || calls.store().access().enabled() ||
       calls.store().settings().follows_etcd()) {
     return std::nullopt;
@@ -285,7 +283,7 @@ void change_access(Calls& calls, server::Passwords& passwords, const Call& call,
   if (request.body.fault) return calls.fail(call, *request.body.fault);
   if (request.body.message && request.body.message->ByteSizeLong() > kMostRequestBytes)
     return calls.fail(call, request_too_large());
-  // A server that has just started may not know the level and the rules yet.
+  // A server that has just started may not know the rules yet.
   calls.backend().catch_up(call.caller.sender, [&calls, &passwords, call, request](bool current) {
     if (!current) return calls.fail(call, no_leader());
     const ParsedChange change = parse_change(request, calls.store().settings().follows_etcd());

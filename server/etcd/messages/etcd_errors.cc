@@ -66,13 +66,10 @@ Status status_of(const kv::CommandResult& result) {
   if (std::holds_alternative<kv::LeasesFull>(result)) {
     return {Code::kResourceExhausted, "too many leases: raise the setting lease_count"};
   }
-  if (std::holds_alternative<kv::ResultTooLarge>(result)) {
-    return needs_level("returning more than 2 MiB of previous values");
-  }
   if (const auto* refused = std::get_if<kv::ChangeRefused>(&result))
     return {Code::kInvalidArgument, refused->message};
-  // The request was checked by the rules of level 4, so only a lower level finds it invalid.
-  if (std::holds_alternative<kv::InvalidCommand>(result)) return needs_level("this request");
+  if (std::holds_alternative<kv::InvalidCommand>(result))
+    return {Code::kFailedPrecondition, server::command_refused().message};
   return {Code::kInternal, "the store's answer does not fit the request"};
 }
 
@@ -109,12 +106,6 @@ Status revision_compacted() {
 }
 Status login_failed() {
   return invalid("authentication failed, invalid user ID or password");
-}
-Status needs_level(std::string_view what, kv::Capability capability) {
-  const std::string level = std::to_string(kv::level_of(capability));
-  return {Code::kFailedPrecondition,
-          std::string(what) + " needs feature level " + level +
-              ": upgrade all servers, then run 'anchorctl settings feature_level=" + level + "'"};
 }
 
 Status worth_repeating(Status status) {

@@ -38,9 +38,6 @@ Status answer_dropped();
 Status request_too_large();
 Status revision_compacted();
 Status login_failed();
-// `what` is the subject of "needs feature level".
-Status needs_level(std::string_view what,
-                   kv::Capability capability = kv::Capability::kExtendedCommands);
 
 // Returns the refusal in a form after which clients repeat the call, if it is one of overload. For
 // logins and renewals of leases, without which clients give up their watches and leases.

@@ -98,56 +98,37 @@ kv::Compare compare_of(const pb::Compare& from) {
   return compare;
 }
 
-// Returns a get whose result includes all items of the request's answer, and one more if there is.
-kv::GetOperation get_of(const pb::RangeRequest& request) {
-  kv::GetOperation get{.range = range_of(request.key(), request.range_end())};
-  get.keys_only = request.count_only() ||
-                  (request.keys_only() && request.sort_target() != pb::RangeRequest::VALUE);
-  get.reverse = request.sort_order() == pb::RangeRequest::DESCEND;
-  if (request.count_only()) {
-    get.limit = 1;
-  } else if (takes_adjacent_keys(request) && request.limit() > 0) {
-    get.limit = static_cast<std::uint64_t>(request.limit()) + 1;
-  }
-  return get;
-}
+kv::Transaction transaction_of(const pb::TxnRequest& request);
 
-kv::Transaction transaction_of(const pb::TxnRequest& request, bool uses_views);
-
-// With views, previous values are a view that precedes the write.
-void append_operations(std::vector<kv::Operation>& list, const pb::RequestOp& from,
-                       bool uses_views) {
+// Previous values are a view that precedes the write.
+void append_operations(std::vector<kv::Operation>& list, const pb::RequestOp& from) {
   if (from.has_request_txn()) {
-    list.emplace_back(transaction_of(from.request_txn(), uses_views));
+    list.emplace_back(transaction_of(from.request_txn()));
   } else if (from.has_request_put()) {
     const pb::PutRequest& put = from.request_put();
-    if (uses_views && put.prev_kv()) list.emplace_back(kv::ViewOperation{range_of(put.key(), "")});
+    if (put.prev_kv()) list.emplace_back(kv::ViewOperation{range_of(put.key(), "")});
     list.emplace_back(kv::PutOperation{.key = put.key(),
                                        .value = Bytes::copy_of(put.value()),
-                                       .want_previous = !uses_views && put.prev_kv(),
                                        .lease = kv::lease_of_etcd_id(put.lease()),
                                        .keeps_value = put.ignore_value(),
                                        .keeps_lease = put.ignore_lease()});
   } else if (from.has_request_delete_range()) {
     const pb::DeleteRangeRequest& erase = from.request_delete_range();
     kv::KeyRange range = range_of(erase.key(), erase.range_end());
-    if (uses_views && erase.prev_kv()) list.emplace_back(kv::ViewOperation{range});
-    list.emplace_back(kv::DeleteOperation{std::move(range), !uses_views && erase.prev_kv()});
-  } else if (const auto& range = from.request_range(); uses_views || range.revision() > 0) {
+    if (erase.prev_kv()) list.emplace_back(kv::ViewOperation{range});
+    list.emplace_back(kv::DeleteOperation{std::move(range)});
+  } else {
+    const pb::RangeRequest& range = from.request_range();
     list.emplace_back(kv::ViewOperation{range_of(range.key(), range.range_end()),
                                         kv::Revision(std::max<std::int64_t>(range.revision(), 0))});
-  } else {
-    list.emplace_back(get_of(range));
   }
 }
 
-kv::Transaction transaction_of(const pb::TxnRequest& request, bool uses_views) {
+kv::Transaction transaction_of(const pb::TxnRequest& request) {
   kv::Transaction transaction;
   for (const pb::Compare& each : request.compare()) transaction.compare.push_back(compare_of(each));
-  for (const auto& each : request.success())
-    append_operations(transaction.success, each, uses_views);
-  for (const auto& each : request.failure())
-    append_operations(transaction.failure, each, uses_views);
+  for (const auto& each : request.success()) append_operations(transaction.success, each);
+  for (const auto& each : request.failure()) append_operations(transaction.failure, each);
   return transaction;
 }
 
@@ -162,12 +143,6 @@ Field response_field_of(const pb::RequestOp& operation) {
   if (operation.has_request_put()) return {Op::kResponsePutFieldNumber, "response_put"};
   if (operation.has_request_txn()) return {Op::kResponseTxnFieldNumber, "response_txn"};
   return {Op::kResponseDeleteRangeFieldNumber, "response_delete_range"};
-}
-
-kv::RangeView view_of(const std::vector<kv::ItemRef>& items) {
-  kv::Tree tree;
-  for (const kv::ItemRef& item : items) tree.put(item);
-  return {std::move(tree), {}, {}};
 }
 
 bool changes_keys(const kv::OperationResult& result) {
@@ -242,27 +217,17 @@ class ResponseWriter {
     pb::Response head;
     set_header(*head.mutable_header());
     encoder_.add(head);
-    const auto add = [&](const kv::RangeView& view, std::size_t count) {
-      if (!add_range(encoder_, request, view, count, sorted_)) error_ = answer_dropped();
-    };
-    if (finished_.uses_views) {
-      if (const auto* viewed = take<kv::ViewResult>()) add(viewed->view, viewed->view.count());
-    } else if (const auto* get = take<kv::GetResult>()) {
-      const std::uint64_t limit = get_of(request).limit;
-      if (get->more && (limit == 0 || get->items.size() < limit) && !request.count_only()) {
-        error_ = needs_level("the transaction has run, but an answer of more than 2 MiB");
-      }
-      add(view_of(get->items), get->count);
-    }
+    const auto* viewed = take<kv::ViewResult>();
+    if (viewed == nullptr) return;
+    if (!add_range(encoder_, request, viewed->view, viewed->view.count(), sorted_))
+      error_ = answer_dropped();
   }
 
   void write(const pb::PutRequest& request) {
-    const auto* before =
-        finished_.uses_views && request.prev_kv() ? take<kv::ViewResult>() : nullptr;
-    const auto* put = take<kv::PutResult>();
-    if (put == nullptr) return;
+    const auto* before = request.prev_kv() ? take<kv::ViewResult>() : nullptr;
+    if (take<kv::PutResult>() == nullptr) return;
     const kv::ItemRef previous =
-        before != nullptr ? kv::RangeView::Reader(before->view).peek() : put->previous;
+        before != nullptr ? kv::RangeView::Reader(before->view).peek() : kv::ItemRef();
     pb::PutResponse response;
     set_header(*response.mutable_header());
     if (previous) set_key_value(*response.mutable_prev_kv(), *previous);
@@ -270,17 +235,14 @@ class ResponseWriter {
   }
 
   void write(const pb::DeleteRangeRequest& request) {
-    const auto* before =
-        finished_.uses_views && request.prev_kv() ? take<kv::ViewResult>() : nullptr;
+    const auto* before = request.prev_kv() ? take<kv::ViewResult>() : nullptr;
     const auto* erase = take<kv::DeleteResult>();
     if (erase == nullptr) return;
     pb::DeleteRangeResponse head;
     set_header(*head.mutable_header());
     head.set_deleted(static_cast<std::int64_t>(erase->deleted));
     encoder_.add(head);
-    if (!request.prev_kv()) return;
-    encoder_.add_list(kPreviousList,
-                      elements_of(before != nullptr ? before->view : view_of(erase->previous)));
+    if (before != nullptr) encoder_.add_list(kPreviousList, elements_of(before->view));
   }
 
   const FinishedTransaction& finished_;
@@ -304,16 +266,14 @@ std::optional<Status> check_put(const pb::PutRequest& request) {
   return std::nullopt;
 }
 
-std::expected<Translated, Status> translate(const pb::TxnRequest& request,
-                                            std::uint64_t feature_level,
-                                            const server::EtcdLimits& limits) {
+std::expected<kv::Transaction, Status> translate(const pb::TxnRequest& request,
+                                                 const server::EtcdLimits& limits) {
   // Ranges and previous values repeat their keys, so a command may be larger than its request.
   constexpr std::size_t kCommandBytes = 2 * kv::kLargeValueBytes;
   if (auto fault = check_transaction(request, static_cast<int>(limits.transaction_operations))) {
     return std::unexpected(*std::move(fault));
   }
-  Translated translated{transaction_of(request, true)};
-  const kv::Transaction& transaction = translated.transaction;
+  kv::Transaction transaction = transaction_of(request);
   if (request.ByteSizeLong() > limits.request_bytes ||
       kv::command_bytes(transaction) > kCommandBytes) {
     return std::unexpected(request_too_large());
@@ -324,19 +284,7 @@ std::expected<Translated, Status> translate(const pb::TxnRequest& request,
     }
     return std::unexpected(Status{Code::kInvalidArgument, std::move(fault)});
   }
-  if (!kv::level_has(feature_level, kv::Capability::kLongTransactions) &&
-      !kv::only_reads(transaction) &&
-      !kv::fault_in(transaction, kv::level_of(kv::Capability::kExtendedCommands)).empty()) {
-    return std::unexpected(
-        needs_level("such a long transaction", kv::Capability::kLongTransactions));
-  }
-  if (kv::level_has(feature_level, kv::Capability::kExtendedCommands) ||
-      kv::only_reads(transaction))
-    return translated;
-  kv::Transaction simple = transaction_of(request, false);
-  // This server may only lag behind a change of the level, so the store refuses the others.
-  if (kv::fault_in(simple, 1).empty()) return Translated{std::move(simple), false};
-  return translated;
+  return transaction;
 }
 
 bool is_serializable(const pb::TxnRequest& request, kv::Revision revision) {

@@ -15,16 +15,9 @@ namespace anchor::etcd {
 // Returns what is wrong with the request; nullopt if it is valid.
 std::optional<Status> check_put(const pb::PutRequest& request);
 
-struct Translated {
-  kv::Transaction transaction;
-  // Whether key-values are returned as views. Otherwise all results together have at most 2 MiB.
-  bool uses_views = true;
-};
-// Returns the transaction, or what is wrong with it. Without kv::Capability::kExtendedCommands it
-// is expressed with the commands of the first level if possible.
-std::expected<Translated, Status> translate(const pb::TxnRequest& request,
-                                            std::uint64_t feature_level,
-                                            const server::EtcdLimits& limits = {});
+// Returns the transaction, or what is wrong with the request.
+std::expected<kv::Transaction, Status> translate(const pb::TxnRequest& request,
+                                                 const server::EtcdLimits& limits = {});
 // Returns whether the request may be answered from this server's state, which has `revision`. A
 // later revision that the request names may exist on another server.
 bool is_serializable(const pb::TxnRequest& request, kv::Revision revision);
@@ -32,7 +25,6 @@ bool is_serializable(const pb::TxnRequest& request, kv::Revision revision);
 // A transaction that has run, with all that its response needs. Any thread may encode it.
 struct FinishedTransaction {
   pb::TxnRequest request;
-  bool uses_views = true;
   // The call was Put or DeleteRange: the response is that of the only operation.
   bool single = false;
   kv::TransactionDone done{};

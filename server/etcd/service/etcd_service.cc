@@ -108,10 +108,7 @@ void Service::abandon(io::HttpTicket ticket) {
 void Service::Parts::compact_if_due(Instant now) {
   const kv::Store& store = calls.store();
   const auto revision = compaction.due(now, store.revision());
-  if (!revision || *revision <= store.compaction() || !calls.node().raft().is_leader() ||
-      !store.settings().has(kv::Capability::kExtendedCommands)) {
-    return;
-  }
+  if (!revision || *revision <= store.compaction() || !calls.node().raft().is_leader()) return;
   calls.node().submit(kv::Command(kv::Compact{*revision}), Caller::server(), [](const Outcome&) {});
 }
 

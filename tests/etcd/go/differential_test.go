@@ -28,12 +28,10 @@ func TestDifferential(t *testing.T) {
 		d.round()
 	}
 	d.compareAfterOwnWrites()
-	if !*oldLevel {
-		d.compareExtremeWatches()
-		d.compareExtremes()
-		d.compareExtremeQueues()
-		d.compareExtremeAdministration()
-	}
+	d.compareExtremeWatches()
+	d.compareExtremes()
+	d.compareExtremeQueues()
+	d.compareExtremeAdministration()
 	t.Logf("%d answers, %d errors and %d events agree", d.answers, d.errors, d.events)
 	if d.answers < d.errors || d.errors == 0 || d.events == 0 {
 		t.Error("the requests do not exercise the servers")
@@ -62,11 +60,9 @@ func (d *differential) round() {
 		d.compareAnswers(d.request())
 	}
 	d.compareEvents(ours, theirs)
-	if !*oldLevel {
-		revision := d.revision - pick[int64](d.generator, 0, 1, 10, 40)
-		d.compareAnswers(&pb.CompactionRequest{Revision: revision, Physical: d.oneIn(2)})
-		d.compacted = revision
-	}
+	revision := d.revision - pick[int64](d.generator, 0, 1, 10, 40)
+	d.compareAnswers(&pb.CompactionRequest{Revision: revision, Physical: d.oneIn(2)})
+	d.compacted = revision
 }
 
 func (d *differential) compareAnswers(request any) {

@@ -25,9 +25,6 @@ func pick[T any](g *generator, choices ...T) T { return choices[g.Intn(len(choic
 
 func (g *generator) oneIn(n int) bool { return g.Intn(n) == 0 }
 
-// Like oneIn, for options that need feature level 4.
-func (g *generator) newFeature(n int) bool { return !*oldLevel && g.oneIn(n) }
-
 func (g *generator) key() []byte {
 	if g.oneIn(150) {
 		return nil
@@ -84,7 +81,7 @@ func (g *generator) rangeRequest() *pb.RangeRequest {
 
 func (g *generator) putRequest() *pb.PutRequest {
 	r := &pb.PutRequest{Key: g.key(), PrevKv: g.oneIn(2),
-		IgnoreValue: g.newFeature(10), IgnoreLease: g.newFeature(10)}
+		IgnoreValue: g.oneIn(10), IgnoreLease: g.oneIn(10)}
 	if !r.IgnoreValue || g.oneIn(10) {
 		r.Value = g.value()
 	}
@@ -105,7 +102,7 @@ func (g *generator) deleteRequest() *pb.DeleteRangeRequest {
 func (g *generator) compare() *pb.Compare {
 	c := &pb.Compare{Key: g.key(), Result: pb.Compare_CompareResult(g.Intn(4)),
 		Target: pb.Compare_CompareTarget(g.Intn(5))}
-	if g.newFeature(3) {
+	if g.oneIn(3) {
 		c.RangeEnd = g.rangeEnd()
 	}
 	operand := c.Target
@@ -132,7 +129,7 @@ func (g *generator) operation(depth int) any {
 	switch {
 	case g.oneIn(200):
 		return nil
-	case depth < 3 && g.newFeature(6):
+	case depth < 3 && g.oneIn(6):
 		return g.txnRequest(depth + 1)
 	case g.oneIn(2):
 		return g.rangeRequest()
@@ -158,40 +155,14 @@ func (g *generator) txnRequest(depth int) *pb.TxnRequest {
 	for n := g.Intn(4 - depth); n > 0; n-- {
 		r.Failure = append(r.Failure, ops(g.operation(depth))...)
 	}
-	if *oldLevel {
-		restrictToOldLevel(r)
-	}
 	return r
-}
-
-// Removes ordered comparisons of leases, reads of the past, and deletes that may overlap.
-func restrictToOldLevel(r *pb.TxnRequest) {
-	for _, c := range r.Compare {
-		if c.Target == pb.Compare_LEASE && c.Result != pb.Compare_EQUAL {
-			c.Result = pb.Compare_NOT_EQUAL
-		}
-	}
-	for _, branch := range [][]*pb.RequestOp{r.Success, r.Failure} {
-		hasDelete := false
-		for i, op := range branch {
-			if read := op.GetRequestRange(); read != nil {
-				read.Revision = 0
-			}
-			if op.GetRequestDeleteRange() != nil {
-				if hasDelete {
-					branch[i] = ops(get("a"))[0]
-				}
-				hasDelete = true
-			}
-		}
-	}
 }
 
 func (g *generator) leaseRequest() any {
 	switch g.Intn(8) {
 	case 0, 1, 2:
 		r := &pb.LeaseGrantRequest{TTL: pick[int64](g, 3600, 7200, 86400, 86400, 9000000001)}
-		if g.newFeature(2) {
+		if g.oneIn(2) {
 			r.ID = pick(g, g.lease(), 1+g.Int63n(9), g.Int63(), -g.Int63(), math.MaxInt64)
 		}
 		return r

@@ -21,9 +21,8 @@ import (
 const patience = time.Minute
 
 var (
-	long     = flag.Bool("long", false, "run the long variants")
-	seed     = flag.Int64("seed", 1, "the seed of the differential test")
-	oldLevel = flag.Bool("old-level", false, "send only requests that feature level 1 serves")
+	long = flag.Bool("long", false, "run the long variants")
+	seed = flag.Int64("seed", 1, "the seed of the differential test")
 
 	// The library's examples use these three names.
 	endpoints      = strings.Split(os.Getenv("ANCHOR_ENDPOINTS"), ",")

@@ -5,16 +5,13 @@
 #include "core/kv/store/store.h"
 #include "tests/server/routes_fixture.h"
 
-// The writes of keys that need feature level 4.
-namespace anchor::server::level_4_routes_test {
+// Comparisons of ranges, puts that keep a value or a lease, and large values.
+namespace anchor::server::extended_writes_test {
 namespace {
 
-class Level4Routes : public testing::Test {
+class ExtendedWrites : public testing::Test {
  protected:
-  Level4Routes() {
-    store_.apply(
-        kv::ChangeSettings{{{"feature_level", kv::level_of(kv::Capability::kExtendedCommands)}}});
-  }
+  ExtendedWrites() { store_.apply(kv::ChangeSettings{{{"feature_level", kv::kLowestLevel}}}); }
 
   HttpResponse send(HttpMethod method, const std::string& target, const std::string& body,
                     const Headers& headers = {}) {
@@ -35,7 +32,7 @@ class Level4Routes : public testing::Test {
   kv::Store store_;
 };
 
-TEST_F(Level4Routes, ComparisonOfRangeMustHoldForEveryKey) {
+TEST_F(ExtendedWrites, ComparisonOfRangeMustHoldForEveryKey) {
   for (const char* key : {"a1", "a2", "a2"}) send(kPut, std::string("/kv/") + key, "v");
   EXPECT_TRUE(holds(R"("prefix": "a", "target": "value", "op": "=", "value": "v")"));
   EXPECT_FALSE(holds(R"("prefix": "a", "target": "version", "op": "=", "value": 1)"));
@@ -43,7 +40,7 @@ TEST_F(Level4Routes, ComparisonOfRangeMustHoldForEveryKey) {
   EXPECT_TRUE(holds(R"("prefix": "b", "target": "exists", "op": "=", "value": false)"));
 }
 
-TEST_F(Level4Routes, PutKeepsValueOrLease) {
+TEST_F(ExtendedWrites, PutKeepsValueOrLease) {
   store_.apply(kv::GrantLease{std::chrono::hours(1), kv::LeaseId(UINT64_MAX)});
   expect_error(put(R"("keep_value": true)"), 404, "not_found");
   put(R"("value": "1", "lease": 18446744073709551615)");
@@ -56,7 +53,7 @@ TEST_F(Level4Routes, PutKeepsValueOrLease) {
   expect_error(put(R"("value": "3", "lease": 1, "keep_lease": true)"), 400, "bad_request");
 }
 
-TEST_F(Level4Routes, LargeValueTakesEveryCondition) {
+TEST_F(ExtendedWrites, LargeValueTakesEveryCondition) {
   const std::string value(kv::kLargeValueBytes, 'v');
   const auto status = [&](const std::string& query, const Headers& headers = {}) {
     return send(kPut, "/kv/a?large=true" + query, value, headers).status;
@@ -74,4 +71,4 @@ TEST_F(Level4Routes, LargeValueTakesEveryCondition) {
 }
 
 }  // namespace
-}  // namespace anchor::server::level_4_routes_test
+}  // namespace anchor::server::extended_writes_test
