@@ -95,6 +95,8 @@ std::vector<std::uint64_t> sessions_with_compacted_values(const kv::Store& store
 
 void PurgeRequests::take(Answered answered) {
   if (ended_) return answered(std::unexpected(shutting_down()));
+  if (node_.settings().feature_level < kv::kLowestLevel)
+    return answered(std::unexpected(level_not_raised()));
   begin({node_.store().compaction(), std::move(answered)});
 }
 

@@ -1,7 +1,5 @@
 #include "server/api/snapshot_routes.h"
 
-#include <algorithm>
-
 #include "core/base/text.h"
 #include "server/api/answer_parts.h"
 
@@ -10,13 +8,12 @@ namespace {
 
 constexpr std::string_view kFeatureLevelHeader = "Anchor-Feature-Level";
 
-// Returns the newest feature level that the client knows.
-std::expected<std::uint64_t, ApiError> known_level_of(const io::HttpRequest& request) {
-  const auto header = single_header(request, kFeatureLevelHeader);
-  if (!header) return std::unexpected(header.error());
-  if (!*header) return kUnannouncedLevel;
-  const auto level = parse_number(**header, 1, io::kLastNumber);
-  if (level) return std::max(*level, kUnannouncedLevel);
+// Returns the newest feature level that the client knows; `otherwise` if it names none.
+std::expected<std::uint64_t, ApiError> known_level_of(const io::HttpRequest& request,
+                                                      std::uint64_t otherwise) {
+  const auto header = TRY(single_header(request, kFeatureLevelHeader));
+  if (!header) return otherwise;
+  if (const auto level = parse_number(*header, 1, io::kLastNumber)) return *level;
   return std::unexpected(
       bad_request(std::string(kFeatureLevelHeader) + " must be " + number_from(1)));
 }
@@ -25,9 +22,8 @@ std::expected<std::uint64_t, ApiError> known_level_of(const io::HttpRequest& req
 
 std::expected<SnapshotRequest, ApiError> parse_backup_request(const io::HttpRequest& request,
                                                               const HttpTarget& /*target*/) {
-  const auto level = known_level_of(request);
-  if (!level) return std::unexpected(level.error());
-  return SnapshotRequest{.wants_file = true, .known_level = *level};
+  const std::uint64_t level = TRY(known_level_of(request, kv::kFeatureLevel));
+  return SnapshotRequest{.wants_file = true, .known_level = level};
 }
 
 io::HttpResponse render_snapshot(const SnapshotRequest& request,
@@ -55,11 +51,10 @@ io::HttpResponse render_snapshot(const SnapshotRequest& request,
 
 std::expected<LogRequest, ApiError> parse_log_request(const io::HttpRequest& request,
                                                       const HttpTarget& target) {
-  const auto level = known_level_of(request);
-  if (!level) return std::unexpected(level.error());
-  if (target.parameters.empty()) return LogRequest{.known_level = *level};
+  const std::uint64_t level = TRY(known_level_of(request, 0));
+  if (target.parameters.empty()) return LogRequest{.known_level = level};
   const auto from = parse_number(target.parameters[0].value, 1, io::kLastNumber);
-  if (from) return LogRequest{raft::Index(*from), *level};
+  if (from) return LogRequest{raft::Index(*from), level};
   return std::unexpected(bad_parameter("from must be the index of an entry, " + number_from(1)));
 }
 

@@ -8,7 +8,7 @@
 
 namespace anchor::server {
 
-// GET /backup: a snapshot in the newest format that the client knows.
+// GET /backup: a snapshot at the cluster's feature level.
 std::expected<SnapshotRequest, ApiError> parse_backup_request(const io::HttpRequest& request,
                                                               const HttpTarget& target);
 // Renders the answer to POST /snapshot, which describes the snapshot, or to GET /backup.

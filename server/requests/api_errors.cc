@@ -467,13 +467,26 @@ ApiError too_many_backups(std::size_t limit) {
 ApiError unknown_backup(std::string message) {
   return {.status = 404, .code = "unknown_backup", .message = std::move(message)};
 }
+ApiError level_not_raised() {
+  return unavailable(
+      "not_ready",
+      "this server makes no snapshot, backup or purge until the cluster has feature level 6, "
+      "which it gets by itself when all members are connected; try again later");
+}
+ApiError program_too_old(std::uint64_t level) {
+  return {.status = 409,
+          .code = "agent_too_old",
+          .message = "this program cannot read a backup of the cluster's feature level " +
+                     std::to_string(level) + ": upgrade anchorctl to the servers' version"};
+}
 ApiError agent_too_old(std::uint64_t level) {
   return {.status = 409,
           .code = "agent_too_old",
-          .message = "this backup agent is too old for the cluster's feature level " +
-                     std::to_string(level) +
-                     ", so new writes are not backed up: upgrade anchorctl and start the agent "
-                     "again with the same URL"};
+          .message =
+              "this backup agent is too old for this server or for the cluster's feature level " +
+              std::to_string(level) +
+              ", so new writes are not backed up: upgrade anchorctl to the servers' version, "
+              "and start the agent again with the same URL"};
 }
 ApiError snapshot_unreadable() {
   return unavailable("not_ready",

@@ -123,7 +123,10 @@ ApiError plain_values_do_not_fit(const std::string& shortage);
 ApiError nothing_committed();
 ApiError snapshot_not_saved();
 ApiError snapshot_unreadable();
-// The client of GET /backup/log has not announced the cluster's feature level.
+// This server's store is below kv::kLowestLevel.
+ApiError level_not_raised();
+// The client of GET /backup, or of GET /backup/log, cannot read data of the cluster's `level`.
+ApiError program_too_old(std::uint64_t level);
 ApiError agent_too_old(std::uint64_t level);
 // `own_id` is the id of this server's cluster.
 ApiError backup_of_other_cluster(const std::string& own_id);

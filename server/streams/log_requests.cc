@@ -32,10 +32,12 @@ std::string records_of(raft::ClusterId cluster_id, std::span<const raft::Entry> 
 void LogRequests::take(const LogRequest& request, const Sender& sender,
                        std::function<void(Answer)> answered) {
   if (!node_.serves()) return answered(std::unexpected(state_distrusted()));
+  const std::uint64_t level = node_.settings().feature_level;
+  if (level < kv::kLowestLevel) return answered(std::unexpected(level_not_raised()));
   // An older agent would store entries that its readers misread. Only applied entries are sent, so
   // it never gets the one that raises the level.
-  const std::uint64_t level = node_.settings().feature_level;
-  if (level > request.known_level) return answered(std::unexpected(agent_too_old(level)));
+  if (request.known_level < std::max(level, kv::kOldestPeerLevel))
+    return answered(std::unexpected(agent_too_old(level)));
   const raft::Log& log = node_.raft().log();
   auto excerpt = std::make_shared<LogExcerpt>(
       LogExcerpt{node_.raft().state().cluster_id, node_.replica().applied_index(),

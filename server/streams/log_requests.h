@@ -15,13 +15,10 @@
 
 namespace anchor::server {
 
-// The newest feature level of the clients that announce none.
-inline constexpr std::uint64_t kUnannouncedLevel = 5;
-
 // A backup asks for committed entries.
 struct LogRequest {
   std::optional<raft::Index> from{};  // nullopt: no entries, only the position
-  std::uint64_t known_level = kUnannouncedLevel;
+  std::uint64_t known_level = 0;  // the newest level that the agent reads; zero if it names none
 };
 
 struct LogExcerpt {

@@ -59,12 +59,27 @@ void SnapshotRequests::take(Client client) {
 void SnapshotRequests::turn() {
   if (waiting_.empty()) return;
   if (!node_.replica().serves()) return refuse_all(state_distrusted());
+  refuse_by_level();
   serve_from_memory();
   if (!waiting_.empty() && !node_.files().are_missing()) serve_from_file();
 }
 
-bool SnapshotRequests::needs_lower_level(const SnapshotRequest& request) const {
-  return request.wants_file && request.known_level < node_.settings().feature_level;
+bool SnapshotRequests::has_applied(const Waiting& waiting) const {
+  return node_.replica().applied_index() >= std::max(waiting.committed, raft::Index(1));
+}
+
+// A server that replays its log passes through lower levels, so a request waits for that.
+void SnapshotRequests::refuse_by_level() {
+  const std::uint64_t level = node_.settings().feature_level;
+  for (Waiting& each : std::exchange(waiting_, {})) {
+    if (level > each.request.known_level) {
+      refuse(each, program_too_old(level));
+    } else if (level < kv::kLowestLevel && has_applied(each)) {
+      refuse(each, level_not_raised());
+    } else {
+      waiting_.push_back(std::move(each));
+    }
+  }
 }
 
 // A server need not write a file only to read it again. The download keeps the values that are
@@ -72,14 +87,11 @@ bool SnapshotRequests::needs_lower_level(const SnapshotRequest& request) const {
 bool SnapshotRequests::is_faster_from_memory(const Waiting& waiting) const {
   const std::vector<raft::SnapshotFile>& files = node_.raft().state().snapshots.all();
   const bool has_file = !files.empty() && files.back().position.index >= waiting.committed;
-  if (waiting.request.known_level <= kv::kLastPlainLevel || has_file ||
-      memory_claim_.use_count() > 1)
-    return false;
+  if (!waiting.request.wants_file || has_file || memory_claim_.use_count() > 1) return false;
   const MemoryWatch& memory = node_.memory().watch();
   return memory.resident_bytes() + node_.store().snapshot_bytes() < memory.budget().ample_bytes();
 }
 
-// A request that needs a lower level and still waits is ahead of the state, and so of every file.
 void SnapshotRequests::serve_from_file() {
   const std::vector<raft::SnapshotFile>& files = node_.raft().state().snapshots.all();
   if (!files.empty()) {
@@ -91,8 +103,6 @@ void SnapshotRequests::serve_from_file() {
   }
   if (waiting_.empty()) return;
   if (node_.raft().commit_index() == raft::Index()) return refuse_all(nothing_committed());
-  const auto is_older = [this](const Waiting& each) { return needs_lower_level(each.request); };
-  if (std::ranges::all_of(waiting_, is_older)) return;
   if (const auto error = obstacle_to_save(node_.snapshots())) return refuse_all(*error);
   // After a start, the log is applied in many steps. A snapshot before the last one is too old.
   const raft::Index wanted = std::ranges::max(waiting_, {}, &Waiting::committed).committed;
@@ -103,21 +113,19 @@ void SnapshotRequests::serve_from_file() {
 // Serves the requests that need no file, or that no file can serve. If the files have vanished, the
 // memory may have the last copy of the data.
 void SnapshotRequests::serve_from_memory() {
-  const raft::Index applied = node_.replica().applied_index();
   const bool has_no_files = node_.files().are_missing();
   if (has_no_files && node_.raft().commit_index() == raft::Index())
     return refuse_all(nothing_committed());
   for (Waiting& each : std::exchange(waiting_, {})) {
-    const bool from_memory =
-        has_no_files || needs_lower_level(each.request) || is_faster_from_memory(each);
+    const bool from_memory = has_no_files || is_faster_from_memory(each);
     if (has_no_files && !each.request.wants_file) {
       refuse(each, snapshot_not_saved());
-    } else if (!from_memory || applied < std::max(each.committed, raft::Index(1))) {
+    } else if (!from_memory || !has_applied(each)) {
       waiting_.push_back(each);
     } else {
       each.memory_claim = memory_claim_;
-      backups_.open(node_.files().meta_of_state(), node_.store(), each.request.known_level,
-                    when_opened(each), each.caller.sender);
+      backups_.open(node_.files().meta_of_state(), node_.store(), when_opened(each),
+                    each.caller.sender);
     }
   }
 }

@@ -21,7 +21,7 @@ namespace anchor::server {
 struct SnapshotRequest {
   bool wants_file = false;  // if false, only its description
   bool may_be_old = false;  // the server could not confirm its data with a quorum
-  std::uint64_t known_level = kv::kLastPlainLevel;  // the newest level that the client reads
+  std::uint64_t known_level = kv::kFeatureLevel;  // the newest level that the client reads
   kv::Right right() const { return wants_file ? kv::Right::kBackup : kv::Right::kOperate; }
 };
 
@@ -89,7 +89,8 @@ class SnapshotRequests {
     std::shared_ptr<bool> memory_claim{};  // set if the snapshot comes from memory
   };
 
-  bool needs_lower_level(const SnapshotRequest& request) const;
+  bool has_applied(const Waiting& waiting) const;
+  void refuse_by_level();
   bool is_faster_from_memory(const Waiting& waiting) const;
   void serve_from_memory();
   void serve_from_file();

@@ -5,18 +5,18 @@
 namespace anchor::server::snapshot_routes_test {
 namespace {
 
-TEST(BackupRoutes, ClientKnowsTheAnnouncedLevelAndAtLeast5) {
+TEST(BackupRoutes, ClientKnowsTheAnnouncedLevelOrElseAll) {
   const auto known_level = [](const Headers& headers) {
     return std::get<SnapshotRequest>(parse(kGet, "/backup", headers)).known_level;
   };
-  EXPECT_EQ(known_level({}), 5U);
-  EXPECT_EQ(known_level({{"Anchor-Feature-Level", "4"}}), 5U);
+  EXPECT_EQ(known_level({}), kv::kFeatureLevel);
+  EXPECT_EQ(known_level({{"Anchor-Feature-Level", "4"}}), 4U);
   EXPECT_EQ(known_level({{"anchor-feature-level", "6"}}), 6U);
   EXPECT_EQ(known_level({{"Anchor-Feature-Level", "99"}}), 99U);
 }
 
-TEST(BackupRoutes, AgentWithoutHeaderKnowsLevel5) {
-  EXPECT_EQ(std::get<LogRequest>(parse(kGet, "/backup/log")).known_level, 5U);
+TEST(BackupRoutes, AgentWithoutHeaderKnowsNoLevel) {
+  EXPECT_EQ(std::get<LogRequest>(parse(kGet, "/backup/log")).known_level, 0U);
   const Headers headers{{"Anchor-Feature-Level", "6"}};
   EXPECT_EQ(std::get<LogRequest>(parse(kGet, "/backup/log?from=3", headers)).known_level, 6U);
 }

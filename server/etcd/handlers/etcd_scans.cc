@@ -172,6 +172,8 @@ void Scans::snapshot(const Call& call, const Request& request) {
   const auto begin = [this, call, request](bool caught_up) {
     const auto meta = applied_meta_of(calls_.node());
     if (!meta || !calls_.node().serves()) return calls_.fail(call, no_leader());
+    if (calls_.store().settings().feature_level < kv::kLowestLevel)
+      return calls_.fail(call, status_of(server::level_not_raised(), false));
     if (!snapshots_.has_room(call.caller.sender, kMostAtOnce))
       return calls_.fail(call, too_many_requests());
     if (!caught_up) warn_("sending a snapshot without a quorum: it may lack acknowledged writes");
