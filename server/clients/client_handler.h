@@ -7,7 +7,7 @@
 #include "io/http/http_connection.h"
 #include "server/access/audit_log.h"
 #include "server/clients/client_name.h"
-#include "server/node/node_compression.h"
+#include "server/requests/responder.h"
 #include "server/routes/audited_requests.h"
 #include "server/routes/routes.h"
 
@@ -23,9 +23,8 @@ class ClientHandler {
   // Precedes handle() for an administrative request, which `what` describes.
   virtual void audit(std::uint64_t connection, const Caller& caller, const AuditText& what,
                      Audited subject) = 0;
-  // Must lead to one answer under `ticket`, now or later.
-  virtual void handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& caller,
-                      PreparedValues&& values) = 0;
+  // Must lead to one answer under the call's ticket, now or later.
+  virtual void handle(ParsedRequest&& request, const ClientCall& call) = 0;
 
   // After handle() for a gRPC stream: its next message, and the end of its messages.
   virtual void stream_message(io::HttpTicket ticket, etcd::Decoded&& message) = 0;

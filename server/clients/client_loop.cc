@@ -206,12 +206,12 @@ void ClientLoop::handle(const io::HttpRequest& request, io::HttpTicket ticket) {
         AuditText{call + *details, call + *administrative_details(parsed, /*with_keys=*/false)},
         subject_of(parsed));
   }
-  if (const auto* call = std::get_if<etcd::Request>(&parsed))
-    client.uses_grpc = call->form == etcd::Form::kGrpc;
+  if (const auto* of_etcd = std::get_if<etcd::Request>(&parsed))
+    client.uses_grpc = of_etcd->form == etcd::Form::kGrpc;
   caller->sender = {client.number, ticket.connection, ticket.sequence, client.uses_grpc};
-  PreparedValues values = compressor_.prepare(parsed);
-  side_.to_main().call(&ClientHandler::handle, &context_.handler, std::move(parsed), ticket,
-                       *caller, std::move(values));
+  ClientCall call{ticket, *caller, compressor_.prepare(parsed)};
+  side_.to_main().call(&ClientHandler::handle, &context_.handler, std::move(parsed),
+                       std::move(call));
 }
 
 void ClientLoop::abandoned(io::HttpTicket ticket) {

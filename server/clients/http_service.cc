@@ -54,7 +54,7 @@ HttpService::MemberParts::MemberParts(HttpService& service, Node& node,
       snapshots(service.loop_, node, service.log_),
       entries(service.loop_, node),
       purges(service.loop_, node),
-      calls(service.loop_, node, service.http_, watches, snapshots, entries,
+      calls(service.loop_, node, service.http_, watches, snapshots, entries, purges,
             std::bind_front(&HttpService::deny, &service)),
       monitor(node, transport, service.passwords_.known(), *service.backups_,
               std::bind_front(&HttpService::report, &service)),
@@ -159,6 +159,47 @@ std::optional<monitor::Diagnosis> HttpService::diagnosis() const {
   return monitor::diagnose(member_->monitor.cluster());
 }
 
+NodeStatus HttpService::status() {
+  const auto summary = [](const io::RecentDurations& answered) {
+    return NodeStatus::Requests{.count = answered.count(),
+                                .p50_us = static_cast<std::uint64_t>(answered.p50().count()),
+                                .p99_us = static_cast<std::uint64_t>(answered.p99().count())};
+  };
+  NodeStatus status = node_ != nullptr ? status_of(*node_) : NodeStatus{.node_id = id_};
+  status.version = program_version();
+  status.build_commit = program_commit();
+  http_.read_times([&](const RequestTimes& times) {
+    status.writes = summary(times.writes());
+    status.reads = summary(times.reads());
+  });
+  // A log that is too long delays writes too, and is reported as such.
+  if (member_ && node_->requests().is_overloaded(boottime_now()) &&
+      status.write_trouble != WriteTrouble::kLogTooLong) {
+    const monitor::ClientLoads& clients = member_->monitor.load().clients;
+    if (!clients.empty()) status.overloaded_by = clients.front().title();
+  }
+  status.tls = handlers_.tls();
+  status.warnings = handlers_.warnings();
+  std::ranges::copy(rule_warnings_.lasting(), std::back_inserter(status.warnings));
+  status.repairs = handlers_.repairs();
+  if (is_member()) status.backups = backups_->backups();
+  status.takeover = handlers_.takeover();
+  status.uptime_ms = io::ceil_ms(boottime_now() - started_);
+  return status;
+}
+
+void HttpService::collect(Metrics& metrics, bool with_compression) {
+  if (node_ != nullptr) {
+    collect_metrics(*node_, member_->pump.size(), metrics);
+    if (with_compression) collect_compression_metrics(*node_, metrics);
+  } else {
+    collect_metrics_without_node(metrics);
+  }
+  http_.read_times([&](const RequestTimes& times) { times.collect(metrics); });
+  if (is_member()) backups_->collect(metrics);
+  handlers_.collect(metrics);
+}
+
 io::PeerReport HttpService::report(std::uint64_t from_event) {
   // Limits the time that each peer spends on a report.
   constexpr std::uint64_t kMostEvents = 100;
@@ -229,14 +270,6 @@ void HttpService::close(std::function<void()> closed) {
       std::move(closed));
 }
 
-void HttpService::handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& by,
-                         PreparedValues&& values) {
-  caller_ = by;
-  if (node_ != nullptr) node_->compression().set_prepared(&values);
-  std::visit([&](auto& kind) { answer(std::move(kind), ticket); }, request);
-  if (node_ != nullptr) node_->compression().set_prepared(nullptr);
-}
-
 ApiError HttpService::deny(io::HttpTicket ticket, const Caller& caller, const kv::Denied& denied) {
   const bool is_known = caller != kUnrecognisedCaller;
   ApiError error = is_known ? access_denied(denied) : rights_unknown();
@@ -255,7 +288,12 @@ void HttpService::audit(std::uint64_t connection, const Caller& by, const AuditT
                      subject == Audited::kOwnCredential);
 }
 
-// Returns why this server cannot take requests now; nullopt if it can.
+// --- Requests for the node ----------------------------------------------------------------------
+
+void HttpService::handle(ParsedRequest&& request, const ClientCall& call) {
+  std::visit([&](auto& kind) { answer(std::move(kind), call); }, request);
+}
+
 std::optional<ApiError> HttpService::takes_no_requests() const {
   if (draining_) return shutting_down();
   if (node_ == nullptr) return not_in_cluster();
@@ -265,264 +303,80 @@ std::optional<ApiError> HttpService::takes_no_requests() const {
   return std::nullopt;
 }
 
-void HttpService::answer(ReplicaRequest&& request, io::HttpTicket ticket) {
+std::optional<ApiError> HttpService::takes_no_large_request(const ClientCall& call) const {
+  if (auto error = takes_no_requests()) return error;
+  return http_.crowded(call.caller) ? std::optional(clients_too_slow()) : std::nullopt;
+}
+
+// Reads and writes of keys come this way.
+void HttpService::answer(ReplicaRequest&& request, const ClientCall& call) {
   if (const auto error = takes_no_requests()) {
-    return http_.respond(ticket, render_error(*error, request.answer.error_style, leader()));
+    return http_.respond(call.ticket, render_error(*error, request.answer.error_style, leader()));
   }
-  if (request.answer.large && http_.crowded(caller_)) {
-    return http_.respond(ticket, render_error(clients_too_slow(), request.answer.error_style));
+  if (request.answer.large && http_.crowded(call.caller)) {
+    return http_.respond(call.ticket, render_error(clients_too_slow(), request.answer.error_style));
   }
   if (request.expands_values) {
     const auto shortage =
         monitor::shortage_for_plain_values(member_->monitor.cluster(), held_data(*node_));
     if (shortage && node_->settings().compresses())
-      return http_.respond(ticket,
-                           render_error(plain_values_do_not_fit(*shortage), ErrorStyle::kJson));
+      return refuse(call, plain_values_do_not_fit(*shortage));
   }
-  member_->calls.take(std::move(request), ticket, caller_);
+  member_->calls.take(std::move(request), call);
 }
 
-void HttpService::answer(const WatchRequest& request, io::HttpTicket ticket) {
+void HttpService::answer(const WatchRequest& request, const ClientCall& call) {
   auto error = takes_no_requests();
   if (!error && !node_->serves()) error = state_distrusted();
-  if (!error && http_.crowded(caller_)) error = clients_too_slow();
-  if (!error) return member_->calls.take(request, ticket, caller_);
-  http_.respond(ticket, render_error(*error, request.error_style, leader()));
+  if (!error && http_.crowded(call.caller)) error = clients_too_slow();
+  if (!error) return member_->calls.take(request, call);
+  http_.respond(call.ticket, render_error(*error, request.error_style, leader()));
 }
 
-// Servers that are not in a cluster have events, too.
-void HttpService::answer(const EventsRequest& request, io::HttpTicket ticket) {
-  if (request.as_list) return http_.respond(ticket, render_events(log_.events(), request));
-  if (!draining_ && !http_.crowded(caller_)) {
-    auto subscription = std::make_unique<EventFeed::Subscription>(
-        events_, request.from, caller_, [this, ticket] { http_.resume(ticket); });
-    return http_.respond(ticket, render_event_stream(std::move(subscription)));
-  }
-  http_.respond(
-      ticket, render_error(draining_ ? shutting_down() : clients_too_slow(), request.error_style));
-}
-
-void HttpService::answer(const raft::AdminRequest& request, io::HttpTicket ticket) {
+void HttpService::answer(const raft::AdminRequest& request, const ClientCall& call) {
   if (const auto error = takes_no_requests()) {
-    return http_.respond(ticket, render_admin_error(*error, leader()));
+    return http_.respond(call.ticket, render_admin_error(*error, leader()));
   }
-  member_->calls.take(request, ticket, caller_);
+  member_->calls.take(request, call);
 }
 
-// A removed server does not know the current members.
-io::HttpResponse HttpService::not_a_member() const {
-  return render_error(node_ != nullptr ? removed_from_cluster() : not_in_cluster(),
-                      ErrorStyle::kJson);
+void HttpService::answer(const kv::UsageQuery& request, const ClientCall& call) {
+  if (const auto error = takes_no_large_request(call)) return refuse(call, *error);
+  member_->calls.take(request, call);
 }
 
-void HttpService::answer(MembersRequest /*request*/, io::HttpTicket ticket) {
-  http_.respond(ticket, is_member() ? render_members(members_of(*node_)) : not_a_member());
+void HttpService::answer(CompressionRequest request, const ClientCall& call) {
+  if (const auto error = takes_no_requests()) return refuse(call, *error);
+  member_->calls.take(request, call);
 }
 
-void HttpService::answer(ClusterRequest request, io::HttpTicket ticket) {
-  if (!is_member()) return http_.respond(ticket, not_a_member());
-  http_.respond(ticket, render_cluster(request, member_->monitor.cluster(),
-                                       member_->monitor.history(), monitor::present_moment()));
+void HttpService::answer(const SnapshotRequest& request, const ClientCall& call) {
+  const auto error = request.wants_file ? takes_no_large_request(call) : takes_no_requests();
+  if (error) return refuse(call, *error);
+  member_->calls.take(request, call);
 }
 
-void HttpService::answer(const RecordRequest& request, io::HttpTicket ticket) {
-  // Without a node, no permission was checked. But the record may be that of a former member.
-  if (node_ == nullptr) return http_.respond(ticket, not_a_member());
-  if (draining_ || http_.crowded(caller_)) {
-    return http_.respond(
-        ticket, render_error(draining_ ? shutting_down() : clients_too_slow(), ErrorStyle::kJson));
-  }
-  const auto respond = [this, ticket](auto&& found) {
-    http_.respond(ticket, render_record(std::forward<decltype(found)>(found)));
-  };
-  if (request.only_events) return record_.list_events(request.period, caller_.sender, respond);
-  record_.download(
-      request.period, caller_.sender, [this, ticket] { http_.resume(ticket); }, respond);
+void HttpService::answer(PurgeRequest request, const ClientCall& call) {
+  if (const auto error = takes_no_requests()) return refuse(call, *error);
+  member_->calls.take(request, call);
 }
 
-void HttpService::answer(HistoryRequest request, io::HttpTicket ticket) {
-  auto error = takes_no_requests();
-  if (!error && http_.crowded(caller_)) error = clients_too_slow();
-  if (error) return http_.respond(ticket, render_error(*error, ErrorStyle::kJson));
-  member_->history.take(request.length, caller_.sender, [this, ticket](auto body) {
-    http_.respond(ticket, render_history(std::move(body)));
-  });
+void HttpService::answer(const LogRequest& request, const ClientCall& call) {
+  if (const auto error = takes_no_large_request(call)) return refuse(call, *error);
+  member_->calls.take(request, call);
 }
 
-void HttpService::answer(OwnAccessRequest /*request*/, io::HttpTicket ticket) {
-  if (const auto error = takes_no_requests())
-    return http_.respond(ticket, render_error(*error, ErrorStyle::kJson));
-  http_.respond(ticket,
-                render_own_access({node_->access(), node_->settings().feature_level, caller_}));
-}
-
-void HttpService::answer(ClientsRequest /*request*/, io::HttpTicket ticket) {
-  if (!is_member()) return http_.respond(ticket, not_a_member());
-  if (!node_->rights_known())
-    return http_.respond(ticket, render_error(rights_unknown(), ErrorStyle::kJson));
-  http_.respond(ticket, render_clients(member_->monitor.load(), node_->access(), caller_));
-}
-
-void HttpService::answer(const kv::UsageQuery& request, io::HttpTicket ticket) {
-  auto error = takes_no_requests();
-  if (!error && http_.crowded(caller_)) error = clients_too_slow();
-  if (!error) return member_->calls.take(request, ticket, caller_);
-  http_.respond(ticket, render_error(*error, ErrorStyle::kJson));
-}
-
-void HttpService::answer(const ConsoleRequest& request, io::HttpTicket ticket) {
-  http_.respond(ticket, serves_console_ ? render_console(request)
-                                        : render_error(console_off(), ErrorStyle::kJson));
-}
-
-NodeStatus HttpService::status() {
-  const auto summary = [](const io::RecentDurations& answered) {
-    return NodeStatus::Requests{.count = answered.count(),
-                                .p50_us = static_cast<std::uint64_t>(answered.p50().count()),
-                                .p99_us = static_cast<std::uint64_t>(answered.p99().count())};
-  };
-  NodeStatus status = node_ != nullptr ? status_of(*node_) : NodeStatus{.node_id = id_};
-  status.version = program_version();
-  status.build_commit = program_commit();
-  http_.read_times([&](const RequestTimes& times) {
-    status.writes = summary(times.writes());
-    status.reads = summary(times.reads());
-  });
-  // A log that is too long delays writes too, and is reported as such.
-  if (member_ && node_->requests().is_overloaded(boottime_now()) &&
-      status.write_trouble != WriteTrouble::kLogTooLong) {
-    const monitor::ClientLoads& clients = member_->monitor.load().clients;
-    if (!clients.empty()) status.overloaded_by = clients.front().title();
-  }
-  status.tls = handlers_.tls();
-  status.warnings = handlers_.warnings();
-  std::ranges::copy(rule_warnings_.lasting(), std::back_inserter(status.warnings));
-  status.repairs = handlers_.repairs();
-  if (is_member()) status.backups = backups_->backups();
-  status.takeover = handlers_.takeover();
-  status.uptime_ms = io::ceil_ms(boottime_now() - started_);
-  return status;
-}
-
-void HttpService::answer(StatusRequest /*request*/, io::HttpTicket ticket) {
-  NodeStatus shown = status();
-  shown.diagnosis = diagnosis();
-  http_.respond(ticket, render_status(shown));
-}
-
-void HttpService::answer(SettingsRequest /*request*/, io::HttpTicket ticket) {
-  auto error = takes_no_requests();
-  if (!error && !node_->serves()) error = state_distrusted();
-  http_.respond(
-      ticket, error ? render_error(*error, ErrorStyle::kJson) : render_settings(node_->settings()));
-}
-
-// Reads first: a client that edits an outdated list of excluded prefixes would remove the new ones.
-void HttpService::answer(CompressionRequest /*request*/, io::HttpTicket ticket) {
-  if (const auto error = takes_no_requests())
-    return http_.respond(ticket, render_error(*error, ErrorStyle::kJson));
-  const auto answer_after = [this, ticket, caller = caller_](Outcome&& read) {
-    if (!std::holds_alternative<ReadDone>(read))
-      return http_.answer(ticket, std::move(read), {.error_style = ErrorStyle::kJson});
-    const auto denied = node_->access().check(caller, kv::Right::kMonitor);
-    http_.respond(ticket, denied ? render_error(deny(ticket, caller, *denied), ErrorStyle::kJson)
-                                 : render_compression(node_->store(), caller));
-  };
-  node_->submit(Read{.of = std::string()}, Caller::server(caller_.sender), answer_after);
-}
-
-void HttpService::answer(const HealthRequest& request, io::HttpTicket ticket) {
-  const bool live = request.kind == HealthRequest::Kind::kLive;
-  // The answer itself shows that the loop runs.
-  const auto checks = live ? std::vector(1, HealthCheck{.name = "loop"}) : handlers_.health();
-  const auto cluster =
-      live && node_ != nullptr ? node_->raft().state().cluster_id : raft::ClusterId();
-  http_.respond(ticket, render_health(checks, request.excluded, cluster));
-}
-
-void HttpService::collect(Metrics& metrics, bool with_compression) {
-  if (node_ != nullptr) {
-    collect_metrics(*node_, member_->pump.size(), metrics);
-    if (with_compression) collect_compression_metrics(*node_, metrics);
-  } else {
-    collect_metrics_without_node(metrics);
-  }
-  http_.read_times([&](const RequestTimes& times) { times.collect(metrics); });
-  if (is_member()) backups_->collect(metrics);
-  handlers_.collect(metrics);
-}
-
-void HttpService::answer(MetricsRequest request, io::HttpTicket ticket) {
-  // The ports of etcd's command line may ask for no credentials.
-  const bool monitors = node_ != nullptr && node_->rights_known() &&
-                        !node_->access().check(caller_, kv::Right::kMonitor);
-  Metrics metrics;
-  collect(metrics, /*with_compression=*/monitors);
-  if (request.with_etcd_series) {
-    collect_etcd_series(node_, puts_, metrics);
-    http_.read_times([&](const RequestTimes& times) {
-      collect_grpc_series(http_.grpc_counts(), times, metrics);
-    });
-  }
-  http_.respond(ticket, render_metrics(metrics));
-}
-
-void HttpService::answer(const SnapshotRequest& request, io::HttpTicket ticket) {
-  auto error = takes_no_requests();
-  if (!error && request.wants_file && http_.crowded(caller_)) error = clients_too_slow();
-  if (!error) return member_->calls.take(request, ticket, caller_);
-  http_.respond(ticket, render_error(*error, ErrorStyle::kJson));
-}
-
-// Reads first, so that this server has applied the delete and the compaction.
-void HttpService::answer(PurgeRequest /*request*/, io::HttpTicket ticket) {
-  const auto fail = [this, ticket](const ApiError& error) {
-    http_.respond(ticket, render_error(error, ErrorStyle::kJson));
-  };
-  if (const auto error = takes_no_requests()) return fail(*error);
-  const auto purge_after = [this, ticket, fail, caller = caller_](Outcome&& read) {
-    if (!std::holds_alternative<ReadDone>(read))
-      return http_.answer(ticket, std::move(read), {.error_style = ErrorStyle::kJson});
-    if (const auto denied = node_->access().check(caller, kv::Right::kOperate))
-      return fail(deny(ticket, caller, *denied));
-    member_->purges.take([this, ticket](const PurgeRequests::Answer& purged) {
-      http_.respond(ticket, render_purge(purged));
-    });
-  };
-  node_->submit(Read{.of = std::string()}, Caller::server(caller_.sender), purge_after);
-}
-
-void HttpService::answer(const LogRequest& request, io::HttpTicket ticket) {
-  auto error = takes_no_requests();
-  if (!error && http_.crowded(caller_)) error = clients_too_slow();
-  if (!error) return member_->calls.take(request, ticket, caller_);
-  http_.respond(ticket, render_error(*error, ErrorStyle::kJson));
-}
-
-void HttpService::answer(const BackupReportRequest& request, io::HttpTicket ticket) {
-  const auto error = takes_no_requests();
-  http_.respond(ticket, error ? render_error(*error, ErrorStyle::kJson)
-                              : take_backup_report(request, *backups_));
-}
-
-void HttpService::answer(const RetireBackupRequest& request, io::HttpTicket ticket) {
-  const auto error = takes_no_requests();
-  http_.respond(
-      ticket, error ? render_error(*error, ErrorStyle::kJson) : retire_backup(request, *backups_));
-}
-
-void HttpService::answer(const AccessRequest& request, io::HttpTicket ticket) {
-  const auto fail = [this, ticket](const ApiError& error) {
+void HttpService::answer(const AccessRequest& request, const ClientCall& call) {
+  const auto fail = [this, ticket = call.ticket](const ApiError& error) {
     http_.respond(ticket, render_error(error, ErrorStyle::kJson, leader()));
   };
   if (const auto error = takes_no_requests()) return fail(*error);
   if (const auto error = check_names(request, node_->store())) return fail(*error);
-  const auto propose = [this, request, ticket, fail,
-                        by = caller_](const Result<std::string>& password_hash) {
+  const auto propose = [this, request, call, fail](const Result<std::string>& password_hash) {
     if (!password_hash) return fail(passwords_busy());
-    member_->calls.take(with_secrets(request, *password_hash), ticket, by);
+    member_->calls.take(with_secrets(request, *password_hash), call);
   };
-  if (request.accepts_insecure_peers) handlers_.consents(caller_);
+  if (request.accepts_insecure_peers) handlers_.consents(call.caller);
   if (request.needs_secure_peers) {
     const std::vector<raft::ServerId> insecure = node_->peers().insecure_members();
     if (insecure.empty()) return propose("");
@@ -536,12 +390,126 @@ void HttpService::answer(const AccessRequest& request, io::HttpTicket ticket) {
   if (!request.password) return propose("");
   const auto setter = request.command.is_of_own_credential() ? Passwords::Setter::kOwner
                                                              : Passwords::Setter::kAdministrator;
-  if (!passwords_.hash(*request.password, setter, caller_.sender, propose)) fail(passwords_busy());
+  if (!passwords_.hash(*request.password, setter, call.caller.sender, propose))
+    fail(passwords_busy());
+}
+
+// --- Requests that this server answers by itself ------------------------------------------------
+
+// Servers that are not in a cluster have events, too.
+void HttpService::answer(const EventsRequest& request, const ClientCall& call) {
+  if (request.as_list) return http_.respond(call.ticket, render_events(log_.events(), request));
+  if (!draining_ && !http_.crowded(call.caller)) {
+    auto subscription = std::make_unique<EventFeed::Subscription>(
+        events_, request.from, call.caller, [this, ticket = call.ticket] { http_.resume(ticket); });
+    return http_.respond(call.ticket, render_event_stream(std::move(subscription)));
+  }
+  const ApiError error = draining_ ? shutting_down() : clients_too_slow();
+  http_.respond(call.ticket, render_error(error, request.error_style));
+}
+
+// A removed server does not know the current members.
+ApiError HttpService::not_a_member() const {
+  return node_ != nullptr ? removed_from_cluster() : not_in_cluster();
+}
+
+void HttpService::answer(MembersRequest /*request*/, const ClientCall& call) {
+  if (!is_member()) return refuse(call, not_a_member());
+  http_.respond(call.ticket, render_members(members_of(*node_)));
+}
+
+void HttpService::answer(ClusterRequest request, const ClientCall& call) {
+  if (!is_member()) return refuse(call, not_a_member());
+  http_.respond(call.ticket, render_cluster(request, member_->monitor.cluster(),
+                                            member_->monitor.history(), monitor::present_moment()));
+}
+
+void HttpService::answer(const RecordRequest& request, const ClientCall& call) {
+  // Without a node, no permission was checked. But the record may be that of a former member.
+  if (node_ == nullptr) return refuse(call, not_a_member());
+  if (draining_) return refuse(call, shutting_down());
+  if (http_.crowded(call.caller)) return refuse(call, clients_too_slow());
+  const auto respond = [this, ticket = call.ticket](auto&& found) {
+    http_.respond(ticket, render_record(std::forward<decltype(found)>(found)));
+  };
+  if (request.only_events) return record_.list_events(request.period, call.caller.sender, respond);
+  const auto resume = [this, ticket = call.ticket] { http_.resume(ticket); };
+  record_.download(request.period, call.caller.sender, resume, respond);
+}
+
+void HttpService::answer(HistoryRequest request, const ClientCall& call) {
+  if (const auto error = takes_no_large_request(call)) return refuse(call, *error);
+  member_->history.take(request.length, call.caller.sender, [this, call](auto body) {
+    http_.respond(call.ticket, render_history(std::move(body)));
+  });
+}
+
+void HttpService::answer(OwnAccessRequest /*request*/, const ClientCall& call) {
+  if (const auto error = takes_no_requests()) return refuse(call, *error);
+  http_.respond(call.ticket,
+                render_own_access({node_->access(), node_->settings().feature_level, call.caller}));
+}
+
+void HttpService::answer(ClientsRequest /*request*/, const ClientCall& call) {
+  if (!is_member()) return refuse(call, not_a_member());
+  if (!node_->rights_known()) return refuse(call, rights_unknown());
+  http_.respond(call.ticket, render_clients(member_->monitor.load(), node_->access(), call.caller));
+}
+
+void HttpService::answer(const ConsoleRequest& request, const ClientCall& call) {
+  if (!serves_console_) return refuse(call, console_off());
+  http_.respond(call.ticket, render_console(request));
+}
+
+void HttpService::answer(StatusRequest /*request*/, const ClientCall& call) {
+  NodeStatus shown = status();
+  shown.diagnosis = diagnosis();
+  http_.respond(call.ticket, render_status(shown));
+}
+
+void HttpService::answer(SettingsRequest /*request*/, const ClientCall& call) {
+  if (const auto error = takes_no_requests()) return refuse(call, *error);
+  if (!node_->serves()) return refuse(call, state_distrusted());
+  http_.respond(call.ticket, render_settings(node_->settings()));
+}
+
+void HttpService::answer(const HealthRequest& request, const ClientCall& call) {
+  const bool live = request.kind == HealthRequest::Kind::kLive;
+  // The answer itself shows that the loop runs.
+  const auto checks = live ? std::vector(1, HealthCheck{.name = "loop"}) : handlers_.health();
+  const auto cluster =
+      live && node_ != nullptr ? node_->raft().state().cluster_id : raft::ClusterId();
+  http_.respond(call.ticket, render_health(checks, request.excluded, cluster));
+}
+
+void HttpService::answer(MetricsRequest request, const ClientCall& call) {
+  // The ports of etcd's command line may ask for no credentials.
+  const bool monitors = node_ != nullptr && node_->rights_known() &&
+                        !node_->access().check(call.caller, kv::Right::kMonitor);
+  Metrics metrics;
+  collect(metrics, /*with_compression=*/monitors);
+  if (request.with_etcd_series) {
+    collect_etcd_series(node_, puts_, metrics);
+    http_.read_times([&](const RequestTimes& times) {
+      collect_grpc_series(http_.grpc_counts(), times, metrics);
+    });
+  }
+  http_.respond(call.ticket, render_metrics(metrics));
+}
+
+void HttpService::answer(const BackupReportRequest& request, const ClientCall& call) {
+  if (const auto error = takes_no_requests()) return refuse(call, *error);
+  http_.respond(call.ticket, take_backup_report(request, *backups_));
+}
+
+void HttpService::answer(const RetireBackupRequest& request, const ClientCall& call) {
+  if (const auto error = takes_no_requests()) return refuse(call, *error);
+  http_.respond(call.ticket, retire_backup(request, *backups_));
 }
 
 // Completes the cases of ParsedRequest. ClientLoop sends such answers without the main loop.
-void HttpService::answer(io::HttpResponse response, io::HttpTicket ticket) {
-  http_.respond(ticket, std::move(response));
+void HttpService::answer(io::HttpResponse response, const ClientCall& call) {
+  http_.respond(call.ticket, std::move(response));
 }
 
 }  // namespace anchor::server

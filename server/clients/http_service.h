@@ -12,7 +12,6 @@
 #include "server/access/authenticator.h"
 #include "server/access/etcd_rule_warnings.h"
 #include "server/api/event_routes.h"
-#include "server/api/purge_requests.h"
 #include "server/clients/client_port.h"
 #include "server/clients/cluster_monitor.h"
 #include "server/clients/etcd_series.h"
@@ -96,8 +95,7 @@ class HttpService final : public ClientHandler {
   }
   void audit(std::uint64_t connection, const Caller& by, const AuditText& what,
              Audited subject) override;
-  void handle(ParsedRequest&& request, io::HttpTicket ticket, const Caller& by,
-              PreparedValues&& values) override;
+  void handle(ParsedRequest&& request, const ClientCall& call) override;
   void stream_message(io::HttpTicket ticket, etcd::Decoded&& message) override {
     etcd_->take_message(ticket, std::move(message));
   }
@@ -115,33 +113,33 @@ class HttpService final : public ClientHandler {
   void answered_slowly(const io::HttpAnswered& request, Duration took, UserId user) override;
 
   // Answer a request, or pass it to the node.
-  void answer(ReplicaRequest&& request, io::HttpTicket ticket);
-  void answer(const WatchRequest& request, io::HttpTicket ticket);
-  void answer(const EventsRequest& request, io::HttpTicket ticket);
-  void answer(const raft::AdminRequest& request, io::HttpTicket ticket);
-  void answer(MembersRequest request, io::HttpTicket ticket);
-  void answer(StatusRequest request, io::HttpTicket ticket);
-  void answer(SettingsRequest request, io::HttpTicket ticket);
-  void answer(CompressionRequest request, io::HttpTicket ticket);
-  void answer(const HealthRequest& request, io::HttpTicket ticket);
-  void answer(MetricsRequest request, io::HttpTicket ticket);
-  void answer(const SnapshotRequest& request, io::HttpTicket ticket);
-  void answer(PurgeRequest request, io::HttpTicket ticket);
-  void answer(const LogRequest& request, io::HttpTicket ticket);
-  void answer(const BackupReportRequest& request, io::HttpTicket ticket);
-  void answer(const RetireBackupRequest& request, io::HttpTicket ticket);
-  void answer(const AccessRequest& request, io::HttpTicket ticket);
-  void answer(ClusterRequest request, io::HttpTicket ticket);
-  void answer(const RecordRequest& request, io::HttpTicket ticket);
-  void answer(HistoryRequest request, io::HttpTicket ticket);
-  void answer(OwnAccessRequest request, io::HttpTicket ticket);
-  void answer(ClientsRequest request, io::HttpTicket ticket);
-  void answer(const kv::UsageQuery& request, io::HttpTicket ticket);
-  void answer(const ConsoleRequest& request, io::HttpTicket ticket);
-  void answer(const etcd::Request& request, io::HttpTicket ticket) {
-    etcd_->handle(request, ticket, caller_);
+  void answer(ReplicaRequest&& request, const ClientCall& call);
+  void answer(const WatchRequest& request, const ClientCall& call);
+  void answer(const EventsRequest& request, const ClientCall& call);
+  void answer(const raft::AdminRequest& request, const ClientCall& call);
+  void answer(MembersRequest request, const ClientCall& call);
+  void answer(StatusRequest request, const ClientCall& call);
+  void answer(SettingsRequest request, const ClientCall& call);
+  void answer(CompressionRequest request, const ClientCall& call);
+  void answer(const HealthRequest& request, const ClientCall& call);
+  void answer(MetricsRequest request, const ClientCall& call);
+  void answer(const SnapshotRequest& request, const ClientCall& call);
+  void answer(PurgeRequest request, const ClientCall& call);
+  void answer(const LogRequest& request, const ClientCall& call);
+  void answer(const BackupReportRequest& request, const ClientCall& call);
+  void answer(const RetireBackupRequest& request, const ClientCall& call);
+  void answer(const AccessRequest& request, const ClientCall& call);
+  void answer(ClusterRequest request, const ClientCall& call);
+  void answer(const RecordRequest& request, const ClientCall& call);
+  void answer(HistoryRequest request, const ClientCall& call);
+  void answer(OwnAccessRequest request, const ClientCall& call);
+  void answer(ClientsRequest request, const ClientCall& call);
+  void answer(const kv::UsageQuery& request, const ClientCall& call);
+  void answer(const ConsoleRequest& request, const ClientCall& call);
+  void answer(const etcd::Request& request, const ClientCall& call) {
+    etcd_->handle(request, call);
   }
-  void answer(io::HttpResponse response, io::HttpTicket ticket);
+  void answer(io::HttpResponse response, const ClientCall& call);
   // Logs that the replica has refused a request, and returns the error for the client.
   ApiError deny(io::HttpTicket ticket, const Caller& caller, const kv::Denied& denied);
   // Returns an empty string if there is no such user.
@@ -150,8 +148,15 @@ class HttpService final : public ClientHandler {
   ClusterHistory::Handlers history_handlers(io::PeerTransport& transport);
   io::PeerReport report(std::uint64_t from_event);
   bool is_member() const { return node_ != nullptr && !node_->removed(); }
-  io::HttpResponse not_a_member() const;
+  ApiError not_a_member() const;
+  // Return why this server cannot take a request now, or one with a large answer; nullopt if it
+  // can.
   std::optional<ApiError> takes_no_requests() const;
+  std::optional<ApiError> takes_no_large_request(const ClientCall& call) const;
+  // Answers with the error as JSON.
+  void refuse(const ClientCall& call, const ApiError& error) {
+    http_.respond(call.ticket, render_error(error, ErrorStyle::kJson));
+  }
   std::optional<LeaderInfo> leader() const { return node_ ? node_->leader() : std::nullopt; }
 
   uv_loop_t* const loop_;
@@ -177,8 +182,6 @@ class HttpService final : public ClientHandler {
   Authenticator authenticator_;
   EtcdRuleWarnings rule_warnings_;
   PutCounter puts_;
-  // The caller of the request that is being handled. Valid only during handle().
-  Caller caller_;
 };
 
 }  // namespace anchor::server

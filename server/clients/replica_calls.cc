@@ -4,20 +4,21 @@
 #include <variant>
 
 #include "server/api/member_routes.h"
-#include "server/api/snapshot_routes.h"
 
 namespace anchor::server {
 
-void ReplicaCalls::take(ReplicaRequest&& request, io::HttpTicket ticket, const Caller& caller) {
+void ReplicaCalls::take(ReplicaRequest&& request, const ClientCall& call) {
   if (request.redirect_target && !node_.raft().is_leader()) {
-    const bool uses_tls = http_.peer_of(ticket.connection)->uses_tls;
-    return http_.respond(ticket, render_redirect(request, node_.leader(), uses_tls));
+    const bool uses_tls = http_.peer_of(call.ticket.connection)->uses_tls;
+    return http_.respond(call.ticket, render_redirect(request, node_.leader(), uses_tls));
   }
   const bool locks = std::holds_alternative<AcquireLock>(request.body);
   const bool writes = request.answer.writes;
+  // The callback does not copy the call's values.
   const RequestId id = node_.requests().submit(
-      std::visit([](auto& body) { return RequestBody(std::move(body)); }, request.body), caller,
-      [this, ticket, caller, locks,
+      std::visit([](auto& body) { return RequestBody(std::move(body)); }, request.body),
+      call.caller,
+      [this, ticket = call.ticket, caller = call.caller, locks,
        options = std::move(request.answer)](Outcome&& outcome) mutable {
         if (locks) locking_.erase(ticket);
         const auto* lock = std::get_if<LockAnswer>(&outcome);
@@ -25,31 +26,31 @@ void ReplicaCalls::take(ReplicaRequest&& request, io::HttpTicket ticket, const C
         if (refuses(ticket, caller, outcome, options.error_style, held)) return;
         http_.answer(ticket, std::move(outcome), std::move(options));
       },
-      writes);
-  if (locks) locking_.emplace(ticket, id);
+      call.values, writes);
+  if (locks) locking_.emplace(call.ticket, id);
 }
 
 // A watch without a start revision begins after the revision that a read finds now. A watch that
 // seems forbidden reads first too, since the right may be new.
-void ReplicaCalls::take(const WatchRequest& request, io::HttpTicket ticket, const Caller& caller) {
-  if (request.from && !node_.access().check(caller, kv::Right::kRead, request.keys.range())) {
-    return watches_.open(request, *request.from, ticket, caller);
+void ReplicaCalls::take(const WatchRequest& request, const ClientCall& call) {
+  if (request.from && !node_.access().check(call.caller, kv::Right::kRead, request.keys.range())) {
+    return watches_.open(request, *request.from, call.ticket, call.caller);
   }
-  node_.submit(
-      Read{.of = request.keys.range()}, caller, [this, request, ticket, caller](Outcome&& outcome) {
-        if (refuses(ticket, caller, outcome, request.error_style, true)) return;
-        if (const auto* read = std::get_if<RangeRead>(&outcome)) {
-          const kv::Revision before = request.to ? node_.store().oldest_readable() : read->revision;
-          return watches_.open(request, request.from.value_or(before.next()), ticket, caller);
-        }
-        http_.answer(ticket, std::move(outcome), {.error_style = request.error_style});
-      });
+  const auto open = [this, request, call](Outcome&& outcome) {
+    if (refuses(call.ticket, call.caller, outcome, request.error_style, true)) return;
+    if (const auto* read = std::get_if<RangeRead>(&outcome)) {
+      const kv::Revision before = request.to ? node_.store().oldest_readable() : read->revision;
+      return watches_.open(request, request.from.value_or(before.next()), call.ticket, call.caller);
+    }
+    http_.answer(call.ticket, std::move(outcome), {.error_style = request.error_style});
+  };
+  node_.submit(Read{.of = request.keys.range()}, call.caller, open);
 }
 
 // Reads first: then this server has everything that was acknowledged before, on any server. Without
 // a quorum the read fails, and the snapshot has what this server knows.
-void ReplicaCalls::take(const SnapshotRequest& asked, io::HttpTicket ticket, const Caller& caller) {
-  node_.catch_up([this, asked, ticket, caller](bool caught_up) {
+void ReplicaCalls::take(const SnapshotRequest& asked, const ClientCall& call) {
+  node_.catch_up([this, asked, ticket = call.ticket, caller = call.caller](bool caught_up) {
     const SnapshotRequest request{asked.wants_file, !caught_up, asked.known_level};
     const auto answer = [this, request, ticket](const SnapshotRequests::Answer& snapshot) {
       http_.respond(ticket, render_snapshot(request, snapshot));
@@ -61,71 +62,90 @@ void ReplicaCalls::take(const SnapshotRequest& asked, io::HttpTicket ticket, con
   });
 }
 
-// Reads first, so that a backup never takes a server that is cut off for a cluster without writes,
-// and a revoked right counts immediately.
-void ReplicaCalls::take(const LogRequest& request, io::HttpTicket ticket, const Caller& caller) {
-  node_.submit(Read{.of = std::string()}, Caller::server(caller.sender),
-               [this, request, ticket, caller](Outcome&& read) {
-                 if (!std::holds_alternative<ReadDone>(read)) {
-                   return http_.answer(ticket, std::move(read), {.error_style = ErrorStyle::kJson});
-                 }
-                 const auto answer = [this, ticket](LogRequests::Answer excerpt) {
-                   http_.respond(ticket, render_log(std::move(excerpt)));
-                 };
-                 const auto denied = node_.access().check(caller, kv::Right::kBackup);
-                 if (denied) return answer(std::unexpected(deny_(ticket, caller, *denied)));
-                 entries_.take(request, caller.sender, answer);
-               });
+void ReplicaCalls::when_current(const ClientCall& call, kv::Right right,
+                                std::function<void()> then) {
+  auto check = [this, call, right, then = std::move(then)](Outcome&& read) {
+    if (!std::holds_alternative<ReadDone>(read))
+      return http_.answer(call.ticket, std::move(read), {.error_style = ErrorStyle::kJson});
+    const auto denied = node_.access().check(call.caller, right);
+    if (!denied) return then();
+    http_.respond(call.ticket,
+                  render_error(deny_(call.ticket, call.caller, *denied), ErrorStyle::kJson));
+  };
+  node_.submit(Read{.of = std::string()}, Caller::server(call.caller.sender), std::move(check));
+}
+
+// A backup must not take a server that is cut off for a cluster without writes.
+void ReplicaCalls::take(const LogRequest& request, const ClientCall& call) {
+  when_current(call, kv::Right::kBackup, [this, request, call] {
+    entries_.take(request, call.caller.sender, [this, call](LogRequests::Answer excerpt) {
+      http_.respond(call.ticket, render_log(std::move(excerpt)));
+    });
+  });
+}
+
+// This server must have applied the delete and the compaction.
+void ReplicaCalls::take(PurgeRequest /*request*/, const ClientCall& call) {
+  when_current(call, kv::Right::kOperate, [this, call] {
+    purges_.take([this, call](const PurgeRequests::Answer& purged) {
+      http_.respond(call.ticket, render_purge(purged));
+    });
+  });
+}
+
+// A client that edits an outdated list of excluded prefixes would remove the new ones.
+void ReplicaCalls::take(CompressionRequest /*request*/, const ClientCall& call) {
+  when_current(call, kv::Right::kMonitor, [this, call] {
+    http_.respond(call.ticket, render_compression(node_.store(), call.caller));
+  });
 }
 
 // The read checks the right, and makes this server current.
-void ReplicaCalls::take(const kv::UsageQuery& request, io::HttpTicket ticket,
-                        const Caller& caller) {
-  usages_.read_begun(ticket, true);
-  node_.submit(Read{.of = kv::KeyRange::of_prefix(request.prefix)}, caller,
-               [this, request, ticket, caller](Outcome&& read) {
+void ReplicaCalls::take(const kv::UsageQuery& request, const ClientCall& call) {
+  usages_.read_begun(call.ticket, true);
+  node_.submit(Read{.of = kv::KeyRange::of_prefix(request.prefix)}, call.caller,
+               [this, request, call](Outcome&& read) {
                  if (std::holds_alternative<RangeRead>(read) && !waits_ended_)
-                   return count_usage(request, ticket, caller);
-                 usages_.answered(ticket);
-                 if (refuses(ticket, caller, read, ErrorStyle::kJson, true)) return;
-                 http_.answer(ticket, std::move(read), {.error_style = ErrorStyle::kJson});
+                   return count_usage(request, call);
+                 usages_.answered(call.ticket);
+                 if (refuses(call.ticket, call.caller, read, ErrorStyle::kJson, true)) return;
+                 http_.answer(call.ticket, std::move(read), {.error_style = ErrorStyle::kJson});
                });
 }
 
-void ReplicaCalls::count_usage(const kv::UsageQuery& request, io::HttpTicket ticket,
-                               const Caller& caller) {
+void ReplicaCalls::count_usage(const kv::UsageQuery& request, const ClientCall& call) {
   const kv::Store& store = node_.store();
   const auto response = std::make_shared<io::HttpResponse>();
-  const bool monitors = !store.access().check(caller, kv::Right::kMonitor);
+  const bool monitors = !store.access().check(call.caller, kv::Right::kMonitor);
   auto work = [request, response, monitors,
                state = std::optional(std::pair(store.tree(), store.history()))]() mutable {
     *response = render_usage(kv::usage_of(state->first, state->second, request), monitors);
     state.reset();  // it may be the last holder of many keys
   };
-  auto done = [this, response, ticket, caller](const AnswerQueue::Ended& job) {
-    usages_.answered(ticket);
-    node_.requests().note_job(caller.sender, {}, job.worked);
-    http_.respond(
-        ticket, job.has_run ? std::move(*response) : render_error(overloaded(), ErrorStyle::kJson));
+  auto done = [this, response, call](const AnswerQueue::Ended& job) {
+    usages_.answered(call.ticket);
+    node_.requests().note_job(call.caller.sender, {}, job.worked);
+    if (!job.has_run) *response = render_error(overloaded(), ErrorStyle::kJson);
+    http_.respond(call.ticket, std::move(*response));
   };
-  node_.requests().costs().of(caller.sender).folder = KeyFolder(request.prefix);
-  usages_.add(ticket,
-              {std::move(work), std::move(done), caller.sender.client,
+  node_.requests().costs().of(call.caller.sender).folder = KeyFolder(request.prefix);
+  usages_.add(call.ticket,
+              {std::move(work), std::move(done), call.caller.sender.client,
                store.count(kv::KeyRange::of_prefix(request.prefix)) + store.history().size()});
 }
 
-void ReplicaCalls::take(const raft::AdminRequest& request, io::HttpTicket ticket,
-                        const Caller& caller) {
-  node_.submit(request, caller, [this, request, ticket, caller](const Outcome& outcome) {
+void ReplicaCalls::take(const raft::AdminRequest& request, const ClientCall& call) {
+  node_.submit(request, call.caller, [this, request, call](const Outcome& outcome) {
     if (const kv::Denied* denied = denial_in(outcome)) {
-      return http_.respond(ticket, render_admin_error(deny_(ticket, caller, *denied)));
+      return http_.respond(call.ticket,
+                           render_admin_error(deny_(call.ticket, call.caller, *denied)));
     }
     auto known = node_.leader();
     if (const auto* done = std::get_if<AdminDone>(&outcome)) {
       const auto* to = std::get_if<raft::LeadershipTransferred>(&done->answer);
       if (to != nullptr) known = node_.address_of(to->leader);
     }
-    http_.respond(ticket, render_admin(request, outcome, known));
+    http_.respond(call.ticket, render_admin(request, outcome, known));
   });
 }
 

@@ -3,14 +3,14 @@
 #include <functional>
 #include <map>
 
+#include "server/api/compression_routes.h"
 #include "server/api/load_routes.h"
 #include "server/api/replica_request.h"
+#include "server/api/snapshot_routes.h"
 #include "server/api/watch_streams.h"
 #include "server/clients/client_port.h"
 #include "server/node/node.h"
 #include "server/requests/answer_queue.h"
-#include "server/streams/log_requests.h"
-#include "server/streams/snapshot_requests.h"
 
 namespace anchor::server {
 
@@ -19,22 +19,25 @@ class ReplicaCalls {
  public:
   // All references must outlive all calls.
   ReplicaCalls(uv_loop_t* loop, Node& node, ClientPort& http, WatchStreams& watches,
-               SnapshotRequests& snapshots, LogRequests& entries, Deny deny)
+               SnapshotRequests& snapshots, LogRequests& entries, PurgeRequests& purges, Deny deny)
       : node_(node),
         http_(http),
         watches_(watches),
         snapshots_(snapshots),
         entries_(entries),
+        purges_(purges),
         deny_(std::move(deny)),
         usages_(loop, kWaitingUsages) {}
 
-  // Each of these functions leads to one answer under `ticket`.
-  void take(ReplicaRequest&& request, io::HttpTicket ticket, const Caller& caller);
-  void take(const WatchRequest& request, io::HttpTicket ticket, const Caller& caller);
-  void take(const SnapshotRequest& request, io::HttpTicket ticket, const Caller& caller);
-  void take(const LogRequest& request, io::HttpTicket ticket, const Caller& caller);
-  void take(const kv::UsageQuery& request, io::HttpTicket ticket, const Caller& caller);
-  void take(const raft::AdminRequest& request, io::HttpTicket ticket, const Caller& caller);
+  // Each of these functions leads to one answer under the call's ticket.
+  void take(ReplicaRequest&& request, const ClientCall& call);
+  void take(const WatchRequest& request, const ClientCall& call);
+  void take(const SnapshotRequest& request, const ClientCall& call);
+  void take(const LogRequest& request, const ClientCall& call);
+  void take(PurgeRequest request, const ClientCall& call);
+  void take(CompressionRequest request, const ClientCall& call);
+  void take(const kv::UsageQuery& request, const ClientCall& call);
+  void take(const raft::AdminRequest& request, const ClientCall& call);
 
   // Call when the client of any call has left (ClientGone).
   void abandon(io::HttpTicket ticket, bool may_listen);
@@ -50,7 +53,10 @@ class ReplicaCalls {
   // Each keeps a state in memory.
   static constexpr std::size_t kWaitingUsages = 16;
 
-  void count_usage(const kv::UsageQuery& request, io::HttpTicket ticket, const Caller& caller);
+  // Calls `then` when this server has all acknowledged writes, if the caller has the right in that
+  // state. Otherwise answers with the error.
+  void when_current(const ClientCall& call, kv::Right right, std::function<void()> then);
+  void count_usage(const kv::UsageQuery& request, const ClientCall& call);
   // Answers and returns true if the caller lacks a right, or if the client `waits`, for a lock or
   // for events, on a server that shuts down.
   bool refuses(io::HttpTicket ticket, const Caller& caller, const Outcome& outcome,
@@ -61,6 +67,7 @@ class ReplicaCalls {
   WatchStreams& watches_;
   SnapshotRequests& snapshots_;
   LogRequests& entries_;
+  PurgeRequests& purges_;
   const Deny deny_;
   AnswerQueue usages_;
   // Requests that may wait for a lock.

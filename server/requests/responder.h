@@ -6,9 +6,17 @@
 #include "core/base/caller.h"
 #include "io/http/http_sections.h"
 #include "io/serving/http_server.h"
+#include "server/node/node_compression.h"
 #include "server/requests/api_errors.h"
 
 namespace anchor::server {
+
+// All that comes with a parsed request from the thread of its connection.
+struct ClientCall {
+  io::HttpTicket ticket;  // for the answer
+  Caller caller;
+  PreparedValues values;
+};
 
 // Logs that a caller lacks a right, and returns the error for it.
 using Deny = std::function<ApiError(io::HttpTicket, const Caller&, const kv::Denied&)>;

@@ -78,7 +78,16 @@ class Calls {
   // Sends a request to the replica. Calls `succeeded` with the outcome or the command's result if
   // that is a `Wanted`, and otherwise answers the call with the error.
   template <typename Wanted, typename Succeeded>
-  void submit(const Call& call, RequestBody body, Succeeded succeeded);
+  void submit(const Call& call, RequestBody body, Succeeded succeeded) {
+    backend_->call(std::move(body), call.caller, expecting<Wanted>(call, std::move(succeeded)));
+  }
+  // Does the same for a put or a transaction, to which Backend::call() has nothing to add.
+  template <typename Wanted, typename Succeeded>
+  void write(const Call& call, kv::CommandBody&& body, const server::PreparedValues& values,
+             Succeeded succeeded) {
+    node_->requests().submit(kv::Command(std::move(body)), call.caller,
+                             expecting<Wanted>(call, std::move(succeeded)), values);
+  }
 
   template <std::derived_from<Message> Response>
   void answer(const Call& call, Response response) {
@@ -129,6 +138,8 @@ class Calls {
     bool failed = false;
   };
 
+  template <typename Wanted, typename Succeeded>
+  Backend::Answered expecting(const Call& call, Succeeded succeeded);
   // Forgets the call's deadline. Returns false if the call was answered because of it.
   bool settle(const Call& call);
   void respond_with(const Call& call, server::Responder::Render&& render) {
@@ -156,18 +167,17 @@ class Calls {
 };
 
 template <typename Wanted, typename Succeeded>
-void Calls::submit(const Call& call, RequestBody body, Succeeded succeeded) {
-  backend_->call(std::move(body), call.caller,
-                 [this, call, succeeded = std::move(succeeded)](const Outcome& outcome) mutable {
-                   const Wanted* wanted = nullptr;
-                   if constexpr (std::is_constructible_v<Outcome, Wanted>) {
-                     wanted = std::get_if<Wanted>(&outcome);
-                   } else {
-                     wanted = result_in<Wanted>(outcome);
-                   }
-                   if (wanted == nullptr) return fail(call, status_of(call, outcome));
-                   succeeded(*wanted);
-                 });
+Backend::Answered Calls::expecting(const Call& call, Succeeded succeeded) {
+  return [this, call, succeeded = std::move(succeeded)](const Outcome& outcome) mutable {
+    const Wanted* wanted = nullptr;
+    if constexpr (std::is_constructible_v<Outcome, Wanted>) {
+      wanted = std::get_if<Wanted>(&outcome);
+    } else {
+      wanted = result_in<Wanted>(outcome);
+    }
+    if (wanted == nullptr) return fail(call, status_of(call, outcome));
+    succeeded(*wanted);
+  };
 }
 
 }  // namespace anchor::etcd

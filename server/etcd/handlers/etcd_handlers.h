@@ -11,9 +11,11 @@ namespace anchor::etcd {
 // --- etcd_keys.cc -------------------------------------------------------------------------------
 
 void range(Calls& calls, const Call& call, const Request& request);
-void put(Calls& calls, const Call& call, const Request& request);
+void put(Calls& calls, const Call& call, const Request& request,
+         const server::PreparedValues& values);
 void delete_range(Calls& calls, const Call& call, const Request& request);
-void txn(Calls& calls, const Call& call, const Request& request);
+void txn(Calls& calls, const Call& call, const Request& request,
+         const server::PreparedValues& values);
 void compact(Calls& calls, const Call& call, const Request& request);
 
 // --- etcd_watches.cc ----------------------------------------------------------------------------

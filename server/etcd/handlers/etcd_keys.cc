@@ -26,35 +26,32 @@ bool returns_many(const pb::TxnRequest& request) {
 
 // Runs `finished->request`, and fills in the rest of `finished`.
 void run_transaction(Calls& calls, const Call& call,
-                     const std::shared_ptr<FinishedTransaction>& finished) {
+                     const std::shared_ptr<FinishedTransaction>& finished,
+                     const server::PreparedValues& values) {
   auto translated = translate(finished->request, calls.limits());
   if (!translated) return calls.fail(call, translated.error());
   kv::Transaction& transaction = *translated;
   if (calls.http().crowded(call.caller) && returns_many(finished->request)) {
     return calls.fail(call, too_many_requests());
   }
-  RequestBody body;
+  auto answer = [&calls, call, finished](const kv::TransactionDone& done) {
+    finished->done = done;
+    finished->header = calls.header_for(done);
+    const Effort effort = finished->effort();
+    if (effort.exceeds_limit()) finished->stop = std::stop_source();
+    auto encode = [finished, form = call.form](SortedCount& sorted) {
+      return finished->encode(form, sorted);
+    };
+    calls.answer(call, effort, std::move(encode), finished->stop);
+  };
   if (kv::returns_items(transaction)) calls.read_begun(call);
-  if (kv::only_reads(transaction)) {
-    body = calls.backend().read_of(std::make_shared<const kv::Transaction>(std::move(transaction)),
-                                   is_serializable(finished->request, calls.store().revision()));
-  } else {
-    body = kv::Command(std::move(transaction));
-  }
-  calls.submit<kv::TransactionDone>(call, std::move(body),
-                                    [&calls, call, finished](const kv::TransactionDone& done) {
-                                      finished->done = done;
-                                      finished->header = calls.header_for(done);
-                                      const Effort effort = finished->effort();
-                                      if (effort.exceeds_limit())
-                                        finished->stop = std::stop_source();
-                                      calls.answer(
-                                          call, effort,
-                                          [finished, form = call.form](SortedCount& sorted) {
-                                            return finished->encode(form, sorted);
-                                          },
-                                          finished->stop);
-                                    });
+  if (!kv::only_reads(transaction))
+    return calls.write<kv::TransactionDone>(call, std::move(transaction), values,
+                                            std::move(answer));
+  Read read =
+      calls.backend().read_of(std::make_shared<const kv::Transaction>(std::move(transaction)),
+                              is_serializable(finished->request, calls.store().revision()));
+  calls.submit<kv::TransactionDone>(call, std::move(read), std::move(answer));
 }
 
 std::shared_ptr<FinishedTransaction> single_operation() {
@@ -95,7 +92,8 @@ void range(Calls& calls, const Call& call, const Request& request) {
   });
 }
 
-void put(Calls& calls, const Call& call, const Request& request) {
+void put(Calls& calls, const Call& call, const Request& request,
+         const server::PreparedValues& values) {
   pb::PutRequest asked;
   if (!calls.take_message(call, request, asked)) return;
   if (const auto fault = check_put(asked)) return calls.fail(call, *fault);
@@ -104,34 +102,36 @@ void put(Calls& calls, const Call& call, const Request& request) {
   if (asked.ignore_value() || asked.ignore_lease() || asked.value().size() > kv::kValueBytes) {
     const auto finished = single_operation();
     finished->request.mutable_success(0)->mutable_request_put()->Swap(&asked);
-    return run_transaction(calls, call, finished);
+    return run_transaction(calls, call, finished, values);
   }
   kv::Put command{.key = std::move(*asked.mutable_key()),
                   .value = Bytes::copy_of(asked.value()),
                   .condition = kv::Always{},
                   .want_previous = asked.prev_kv(),
                   .lease = kv::lease_of_etcd_id(asked.lease())};
-  calls.submit<kv::PutDone>(call, kv::Command(std::move(command)),
-                            [&calls, call](const kv::PutDone& done) {
-                              pb::PutResponse response;
-                              *response.mutable_header() = calls.header_for(done);
-                              if (done.previous)
-                                set_key_value(*response.mutable_prev_kv(), *done.previous);
-                              calls.answer(call, std::move(response));
-                            });
+  calls.write<kv::PutDone>(call, std::move(command), values,
+                           [&calls, call](const kv::PutDone& done) {
+                             pb::PutResponse response;
+                             *response.mutable_header() = calls.header_for(done);
+                             if (done.previous)
+                               set_key_value(*response.mutable_prev_kv(), *done.previous);
+                             calls.answer(call, std::move(response));
+                           });
 }
 
 void delete_range(Calls& calls, const Call& call, const Request& request) {
   const auto finished = single_operation();
   pb::RequestOp& operation = *finished->request.mutable_success(0);
   if (calls.take_message(call, request, *operation.mutable_request_delete_range())) {
-    run_transaction(calls, call, finished);
+    run_transaction(calls, call, finished, {});
   }
 }
 
-void txn(Calls& calls, const Call& call, const Request& request) {
+void txn(Calls& calls, const Call& call, const Request& request,
+         const server::PreparedValues& values) {
   const auto finished = std::make_shared<FinishedTransaction>();
-  if (calls.take_message(call, request, finished->request)) run_transaction(calls, call, finished);
+  if (calls.take_message(call, request, finished->request))
+    run_transaction(calls, call, finished, values);
 }
 
 // The history is in memory, so every compaction is physical.

@@ -18,6 +18,7 @@ class WatchPump;
 
 namespace anchor::server {
 class Passwords;
+struct PreparedValues;
 }  // namespace anchor::server
 
 namespace anchor::etcd {
@@ -30,8 +31,9 @@ class Streams;
 class WatchSessions;
 // What a handler may take as its parameters. The function logs that clients have reached a limit.
 using HandlerArguments =
-    std::tuple<const Call&, const Request&, Calls&, Streams&, Scans&, QueueService&, WatchSessions&,
-               WatchPump&, server::Passwords&, const std::function<void(const std::string&)>&>;
+    std::tuple<const Call&, const Request&, const server::PreparedValues&, Calls&, Streams&, Scans&,
+               QueueService&, WatchSessions&, WatchPump&, server::Passwords&,
+               const std::function<void(const std::string&)>&>;
 
 enum class Audit : std::uint8_t {
   kNoAudit,

@@ -67,13 +67,14 @@ bool Service::serves() const {
   return !parts_->unavailable();
 }
 
-void Service::handle(const Request& request, io::HttpTicket ticket, const Caller& caller) {
+void Service::handle(const Request& request, const server::ClientCall& from) {
   Calls& calls = parts_->calls;
-  const Call call{ticket, request.form, caller};
-  if (request.method == Method::kVersion) return calls.http().respond(ticket, render_version());
+  const Call call{from.ticket, request.form, from.caller};
+  if (request.method == Method::kVersion)
+    return calls.http().respond(call.ticket, render_version());
   if (request.method == Method::kProbe) {
     const server::Node* node = calls.has_node() ? &calls.node() : nullptr;
-    return calls.http().respond(ticket, render_probe(*request.probe, parts_->health(), node));
+    return calls.http().respond(call.ticket, render_probe(*request.probe, parts_->health(), node));
   }
   if (const auto status = parts_->unavailable()) return calls.fail(call, *status);
   if (request.needs_leader && !calls.node().raft().leader()) return calls.fail(call, no_leader());
@@ -88,8 +89,8 @@ void Service::handle(const Request& request, io::HttpTicket ticket, const Caller
   if (request.timeout && !lasts) calls.limit_time(call, *request.timeout);
   const auto handler = row_of(request.method).handle;
   ANCHOR_ASSERT(handler != nullptr, "the other methods were answered before");
-  handler({call, request, calls, parts_->streams, parts_->scans, *parts_->queues, *parts_->watches,
-           *parts_->pump, parts_->passwords, parts_->limit_reached});
+  handler({call, request, from.values, calls, parts_->streams, parts_->scans, *parts_->queues,
+           *parts_->watches, *parts_->pump, parts_->passwords, parts_->limit_reached});
 }
 
 void Service::take_message(io::HttpTicket ticket, Decoded message) {

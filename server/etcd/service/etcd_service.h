@@ -39,7 +39,7 @@ class Service {
   // Returns false while this server refuses all calls, for example because it is not a member.
   bool serves() const;
   // Answers a call, now or later.
-  void handle(const Request& request, io::HttpTicket ticket, const Caller& caller);
+  void handle(const Request& request, const server::ClientCall& from);
   // Take the next message of a gRPC stream, and the end of its messages.
   void take_message(io::HttpTicket ticket, Decoded message);
   void end_messages(io::HttpTicket ticket);
