@@ -4,14 +4,32 @@
 #include <string>
 
 #include "core/base/caller.h"
+#include "core/base/hash.h"
 #include "io/http/http_connection.h"
 #include "server/access/audit_log.h"
-#include "server/clients/client_name.h"
 #include "server/requests/responder.h"
 #include "server/routes/audited_requests.h"
 #include "server/routes/routes.h"
 
 namespace anchor::server {
+
+// A client is its user, or without one the name in its certificate, or else its host.
+struct ClientName {
+  UserId user{};
+  std::string certificate{};
+  std::string host{};
+
+  static ClientName of(const io::HttpPeer& peer) {
+    return {.certificate = peer.certificate ? peer.certificate->common_name : "",
+            .host = peer.host()};
+  }
+
+  // Returns the number for Sender::client.
+  std::uint64_t number() const {
+    if (user != UserId()) return user.value();
+    return certificate.empty() ? hash_bytes(as_bytes(host)) : hash_bytes(as_bytes(certificate), 1);
+  }
+};
 
 // The work for clients that needs the server's state. Every function is called on the main loop.
 class ClientHandler {

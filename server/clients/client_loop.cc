@@ -6,7 +6,6 @@
 #include "io/serving/http_part_release.h"
 #include "io/tls/secrets.h"
 #include "server/node/node_requests.h"
-#include "server/requests/request_parts.h"
 #include "server/routes/audited_requests.h"
 
 namespace anchor::server {

@@ -14,7 +14,7 @@
 #include "io/serving/http_server.h"
 #include "server/clients/client_handler.h"
 #include "server/clients/request_compressor.h"
-#include "server/requests/cluster_header.h"
+#include "server/requests/request_parts.h"
 #include "server/requests/responder.h"
 #include "server/routes/request_times.h"
 

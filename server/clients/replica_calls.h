@@ -3,10 +3,10 @@
 #include <functional>
 #include <map>
 
+#include "server/api/backup_routes.h"
 #include "server/api/compression_routes.h"
 #include "server/api/load_routes.h"
 #include "server/api/replica_request.h"
-#include "server/api/snapshot_routes.h"
 #include "server/api/watch_streams.h"
 #include "server/clients/client_port.h"
 #include "server/node/node.h"

@@ -43,4 +43,15 @@ std::expected<std::optional<std::string_view>, ApiError> single_header(
 // it has seen none.
 std::expected<std::optional<std::uint64_t>, ApiError> last_event_id(const io::HttpRequest& request);
 
+// An address may come to serve another cluster. So /livez shows the cluster's id, and a request
+// can name the cluster that it is meant for in the header Anchor-Cluster. `own` is the id of this
+// server's cluster, and zero while it has none.
+
+// Returns the error if the request is meant for another cluster.
+std::optional<ApiError> refuse_for_other_cluster(const io::HttpRequest& request,
+                                                 raft::ClusterId own);
+
+// Returns the header line with the id for /livez and for such a refusal, and otherwise nothing.
+std::string cluster_line_for(const io::HttpRequest& request, raft::ClusterId own);
+
 }  // namespace anchor::server

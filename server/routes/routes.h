@@ -19,7 +19,6 @@
 #include "server/api/record_routes.h"
 #include "server/api/replica_request.h"
 #include "server/api/settings_routes.h"
-#include "server/api/snapshot_routes.h"
 #include "server/api/status_routes.h"
 #include "server/api/watch_routes.h"
 #include "server/etcd/service/etcd_methods.h"

@@ -2,7 +2,7 @@
 
 #include "tests/server/routes_fixture.h"
 
-namespace anchor::server::snapshot_routes_test {
+namespace anchor::server::backup_routes_test {
 namespace {
 
 TEST(BackupRoutes, ClientKnowsTheAnnouncedLevelOrElseAll) {
@@ -31,4 +31,4 @@ TEST(BackupRoutes, RefuseInvalidLevel) {
 }
 
 }  // namespace
-}  // namespace anchor::server::snapshot_routes_test
+}  // namespace anchor::server::backup_routes_test
