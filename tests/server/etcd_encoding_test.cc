@@ -82,13 +82,13 @@ TEST(EtcdRanges, SortedAnswersCountUntilTheyAreDropped) {
   SortedCount sorted = 0;
   {
     Encoder encoder(Form::kGrpc, false);
-    ASSERT_TRUE(add_range(encoder, request, store.view({}), 600, sorted));
+    ASSERT_TRUE(add_range(encoder, request, store.view({}), sorted));
     EXPECT_EQ(sorted, 600U);
   }
   EXPECT_EQ(sorted, 0U);
   sorted = 1 << 30;
   Encoder refused(Form::kGrpc, false);
-  EXPECT_FALSE(add_range(refused, request, store.view({}), 600, sorted));
+  EXPECT_FALSE(add_range(refused, request, store.view({}), sorted));
 }
 
 TEST(EtcdRanges, LargeAnswersLeaveTheMainLoopUnlessLimited) {

@@ -26,7 +26,7 @@ pb::RangeResponse range(const kv::RangeView& view, const pb::RangeRequest& reque
   constexpr std::size_t kGrpcPrefixBytes = 5;
   SortedCount sorted = 0;
   Encoder encoder(Form::kGrpc, false);
-  EXPECT_TRUE(add_range(encoder, request, view, view.count(), sorted));
+  EXPECT_TRUE(add_range(encoder, request, view, sorted));
   std::string bytes;
   for (Encoded encoded = encoder.finish().value(); !encoded.empty();)
     encoded.take(bytes, bytes.size() + kPartSize);

@@ -85,8 +85,7 @@ void range(Calls& calls, const Call& call, const Request& request) {
                   form = call.form](SortedCount& sorted) -> std::expected<Encoded, Status> {
                    Encoder encoder(form, false);
                    encoder.add(head);
-                   if (add_range(encoder, *asked, view, view.count(), sorted))
-                     return encoder.finish();
+                   if (add_range(encoder, *asked, view, sorted)) return encoder.finish();
                    return std::unexpected(too_many_requests());
                  });
   });

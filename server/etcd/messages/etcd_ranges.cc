@@ -188,10 +188,11 @@ Elements elements_of(const kv::RangeView& view) {
   return KeyOrder(view, {});
 }
 
-bool add_range(Encoder& encoder, const Range& request, const kv::RangeView& view, std::size_t count,
+bool add_range(Encoder& encoder, const Range& request, const kv::RangeView& view,
                SortedCount& sorted) {
   // Their pointers take 256 MiB.
   constexpr std::size_t kSortedItems = 32 << 20;
+  const std::size_t count = view.count();
   pb::RangeResponse rest;
   rest.set_count(static_cast<std::int64_t>(count));
   if (!request.count_only() && request.sort_target() == Range::KEY) {

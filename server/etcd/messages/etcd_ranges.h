@@ -46,10 +46,10 @@ using SortedCount = std::atomic<std::size_t>;
 
 // Returns all items of the view as key-values.
 Elements elements_of(const kv::RangeView& view);
-// Adds the fields of a RangeResponse after its header. `count` is the number of keys in the range,
-// and `sorted` must outlive the response. Returns false if there is no room for another sorted one.
+// Adds the fields of a RangeResponse after its header. `sorted` must outlive the response.
+// Returns false if there is no room for another sorted one.
 bool add_range(Encoder& encoder, const pb::RangeRequest& request, const kv::RangeView& view,
-               std::size_t count, SortedCount& sorted);
+               SortedCount& sorted);
 
 // Divides the answer to a RangeStream into parts. The part with the last key also has the header,
 // `more` and `count`, as in etcd: Kubernetes stops reading as soon as its page is full.

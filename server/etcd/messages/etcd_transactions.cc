@@ -218,8 +218,7 @@ class ResponseWriter {
     set_header(*head.mutable_header());
     encoder_.add(head);
     const auto* viewed = take<kv::ViewResult>();
-    if (viewed == nullptr) return;
-    if (!add_range(encoder_, request, viewed->view, viewed->view.count(), sorted_))
+    if (viewed != nullptr && !add_range(encoder_, request, viewed->view, sorted_))
       error_ = answer_dropped();
   }
 
