@@ -65,8 +65,8 @@ tags:
     description: Limits that apply to the whole cluster.
   - name: access
     description: >-
-      Users and roles. Changes need feature level 2. While access control is on, the paths under
-      `/auth/` need the `root` permission, except those that replace a user's own password or token.
+      Users and roles. While access control is on, the paths under `/auth/` need the `root`
+      permission, except those that replace a user's own password or token.
   - name: cluster
     description: The members of the cluster, and its leader.
   - name: health
@@ -704,7 +704,7 @@ paths:
       operationId: compact
       tags: [settings]
       summary: Drops the history before a revision
-      description: Needs feature level 4. The state and the changes of the revision itself stay.
+      description: The state and the changes of the revision itself stay.
       parameters:
         - name: revision
           in: query
@@ -717,7 +717,6 @@ paths:
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
-        '409': {$ref: '#/components/responses/LevelTooLow'}
         '410': {$ref: '#/components/responses/AlreadyCompacted'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
@@ -765,7 +764,7 @@ paths:
       operationId: putExcludedPrefixes
       tags: [settings]
       summary: Replaces the prefixes of keys whose values are not compressed
-      description: Needs feature level 6. Excluding further keys retires all dictionaries.
+      description: Excluding further keys retires all dictionaries.
       requestBody: {$ref: '#/components/requestBodies/ExcludedPrefixes'}
       responses:
         '200': {$ref: '#/components/responses/CompressionChanged'}
@@ -773,7 +772,6 @@ paths:
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
-        '409': {$ref: '#/components/responses/LevelTooLow'}
         '411': {$ref: '#/components/responses/NoLength'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
@@ -810,14 +808,13 @@ paths:
       operationId: retireDictionaries
       tags: [settings]
       summary: Retires all dictionaries
-      description: Needs feature level 6. The leader rewrites their values in the background.
+      description: The leader rewrites their values in the background.
       responses:
         '200': {$ref: '#/components/responses/CompressionChanged'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
-        '409': {$ref: '#/components/responses/LevelTooLow'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
@@ -898,7 +895,6 @@ paths:
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
-        '409': {$ref: '#/components/responses/AccessConflict'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
@@ -912,7 +908,7 @@ paths:
       tags: [access]
       summary: Changes a user's password, given the old one
       description: >-
-        Needs feature level 5, and no permission. The credentials are those in the body; the header
+        Needs no permission. The credentials are those in the body; the header
         `Authorization` is ignored. A body without them is answered with 401.
       requestBody: {$ref: '#/components/requestBodies/PasswordChange'}
       responses:
@@ -921,7 +917,6 @@ paths:
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
-        '409': {$ref: '#/components/responses/AccessConflict'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
@@ -935,7 +930,7 @@ paths:
       tags: [access]
       summary: Replaces the token of this request with a new one
       description: >-
-        Needs feature level 5, and no permission. Only this answer shows the new token. A password,
+        Needs no permission. Only this answer shows the new token. A password,
         a login or a certificate is answered with 400.
       responses:
         '200': {$ref: '#/components/responses/TokenAdded'}
@@ -943,7 +938,6 @@ paths:
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
-        '409': {$ref: '#/components/responses/AccessConflict'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
@@ -1123,7 +1117,6 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/NoSuchUserOrRole'}
         '408': {$ref: '#/components/responses/Timeout'}
-        '409': {$ref: '#/components/responses/AccessConflict'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
@@ -1417,7 +1410,6 @@ paths:
         Returns the file of a snapshot, which is verified before the first byte is sent. The
         snapshot contains every write that was acknowledged before the request; without a quorum, it
         contains what this server has. If the connection ends early, the file is not a valid backup.
-        A client that knows only a lower feature level than the cluster's gets a snapshot of that level.
       parameters:
         - $ref: '#/components/parameters/KnownLevel'
       responses:
@@ -1426,6 +1418,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/AgentTooOld'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
@@ -1911,7 +1904,9 @@ components:
     KnownLevel:
       name: Anchor-Feature-Level
       in: header
-      description: The newest feature level whose data the client can read. The default is 5.
+      description: >-
+        The newest feature level whose data the client can read. `GET /backup/log` requires this
+        header.
       schema: {type: integer, minimum: 1}
     SessionId:
       name: id
@@ -2044,8 +2039,7 @@ components:
       name: large
       in: query
       description: >-
-        Allows a value of up to 1.5 MiB. A value above 1 MiB needs feature level 4, and cannot have
-        `ttl`.
+        Allows a value of up to 1.5 MiB. A value above 1 MiB cannot have `ttl`.
       schema: {type: boolean}
     KeyTtl:
       name: ttl
@@ -2673,8 +2667,7 @@ components:
         Anchor-Revision: {$ref: '#/components/headers/Revision'}
         Anchor-Digest:
           description: >-
-            The digest of the state in the snapshot. `GET /status` shows the same, unless the
-            snapshot has a lower feature level than the cluster.
+            The digest of the state in the snapshot. `GET /status` shows the same.
           required: true
           schema: {$ref: '#/components/schemas/Hash'}
         Anchor-Stale:
@@ -2866,12 +2859,8 @@ components:
     AccessConflict:
       description: >-
         The user exists (`already_exists`), no user with the `root` permission would remain
-        (`last_root`), there would be too many users, roles, tokens or ranges (`limit_reached`), a
-        peer port accepts plain connections (`insecure_peers`), or the feature level is still 1
-        (`feature_level`).
-      content: *error
-    LevelTooLow:
-      description: The cluster's feature level is too low for this request (`feature_level`).
+        (`last_root`), there would be too many users, roles, tokens or ranges (`limit_reached`), or
+        a peer port accepts plain connections (`insecure_peers`).
       content: *error
     NoSuchPrefix:
       description: A prefix to remove is not among the excluded ones.
@@ -2883,7 +2872,7 @@ components:
         (`limit_reached`).
       content: *error
     AgentTooOld:
-      description: The request does not announce the cluster's feature level (`agent_too_old`).
+      description: The client's `Anchor-Feature-Level` is too low (`agent_too_old`).
       content: *error
     ReportRefused:
       description: >-
@@ -2912,7 +2901,7 @@ components:
     LevelNotReported:
       description: >-
         Some members have not reported the new feature level (`feature_level`). The message names
-        them. The code is the same if the level is too low for a setting. It is `limit_reached` if
+        them. The code is the same if the request would lower the level. It is `limit_reached` if
         the values would not fit into memory without compression.
       content: *error
     EncodedValue:
@@ -2935,8 +2924,8 @@ components:
       content: *error
     SessionOrder:
       description: >-
-        The number is neither the session's last number nor the next one, the request needs a
-        higher feature level (`feature_level`), or its kept values do not fit (`limit_reached`).
+        The number is neither the session's last number nor the next one, or the request's kept
+        values do not fit (`limit_reached`).
       content: *error
     AdminConflict:
       description: >-
@@ -3472,7 +3461,7 @@ components:
       properties:
         compare:
           description: >-
-            A comparison has `key`, or from feature level 4 on any of `prefix`, `start` and `end`.
+            A comparison has `key`, or any of `prefix`, `start` and `end`.
             It must then hold for each key in that range; an empty range counts as a missing key.
           type: array
           items:
@@ -3557,8 +3546,8 @@ components:
         lease:
           description: The id of the key's lease; 0 or absent for none.
           $ref: '#/components/schemas/LeaseId'
-        keep_value: {type: boolean, description: In place of `value`. Needs feature level 4.}
-        keep_lease: {type: boolean, description: In place of `lease`. Needs feature level 4.}
+        keep_value: {type: boolean, description: In place of `value`.}
+        keep_lease: {type: boolean, description: In place of `lease`.}
         prev: {type: boolean, description: Returns the previous key-value.}
     DeleteOperation:
       description: >-
@@ -3674,11 +3663,9 @@ components:
       maximum: 10000000
     FeatureLevel:
       description: >-
-        Which commands can be used. All members must know them. Level 2 adds users and roles, level 3
-        a data format with faster writes, level 4 the commands that clients of etcd need,
-        level 5 a log that may be as large as the data, level 6 compressed values, level 7 a
-        fair limit on logins, and level 8 safer defaults for damaged commits, peer ports and leases.
-        The level can never be lowered.
+        Which commands can be used. All members must know them. A cluster below level 6 raises
+        itself to 6. Level 7 adds a fair limit on logins, and level 8 safer defaults for damaged
+        commits, peer ports and leases. The level can never be lowered.
       type: integer
       minimum: 1
       maximum: 8
@@ -3694,14 +3681,14 @@ components:
         lease_count: {$ref: '#/components/schemas/LeaseCount'}
         feature_level: {$ref: '#/components/schemas/FeatureLevel'}
         compression:
-          description: 1 if values are compressed. It exists from feature level 6 on.
+          description: 1 if values are compressed.
           type: integer
           minimum: 0
           maximum: 1
         etcd_rules:
           description: >-
-            1 if etcd's API follows etcd's rules for users. It exists from feature level 6 on, and
-            answers leave it out while it and `insecure_peers` are 0.
+            1 if etcd's API follows etcd's rules for users. Answers leave it out while it and
+            `insecure_peers` are 0.
           type: integer
           minimum: 0
           maximum: 1
@@ -3787,9 +3774,8 @@ components:
     AccessName:
       description: >-
         The name of a user or role. A new one has 1 to 64 letters, digits and `._@-`, and begins
-        with a letter or digit. A user's may also contain `:`, from feature level 5 on. With the
-        setting `etcd_rules`, etcd's API creates any name of up to 256 bytes without control
-        characters.
+        with a letter or digit. A user's may also contain `:`. With the setting `etcd_rules`, etcd's
+        API creates any name of up to 256 bytes without control characters.
       type: string
       pattern: '^.{1,256}$'
     RoleNames:
@@ -3951,7 +3937,7 @@ components:
         reachable:
           description: >-
             Whether the member is connected and, between voters, has answered a ping of the last
-            seconds. Absent up to 0.4.0.
+            seconds.
           type: boolean
         blocked:
           description: Small messages cross the path to the member, but large ones do not. Absent if false.
@@ -4323,7 +4309,7 @@ components:
               chosen: {type: boolean, description: It follows from the server's options.}
         diagnosis: {$ref: '#/components/schemas/Diagnosis'}
         timing:
-          description: What a member has measured, and how long it waits. Absent up to 0.4.0.
+          description: What a member has measured, and how long it waits.
           type: object
           required:
             - configured_timeout_ms
@@ -4380,7 +4366,7 @@ components:
         build_commit:
           description: >-
             The first 12 digits of the git commit that the server was built from, followed by
-            `-dirty` if files differed from it. Empty if it is unknown. Absent before version 0.4.0.
+            `-dirty` if files differed from it. Empty if it is unknown.
           type: string
         cluster_id: {$ref: '#/components/schemas/Hash'}
         boot:

@@ -162,10 +162,10 @@ class OpenApi : public testing::Test {
     }
   }
 
-  // Uses a cluster of its own, which stays below the level of these routes for a while.
+  // Uses a cluster of its own, whose root may replace its token.
   void walk_own_credentials() {
     Cluster alone(1);
-    ASSERT_TRUE(alone.start({"--feature-level", "4"}));
+    ASSERT_TRUE(alone.start({"--feature-level", "6"}));
     alone[0].access().authorization = add_root(alone[0]).bearer;
     walk(alone[0], kOwnCredentials);
     walk(alone[0], kCompression);
@@ -324,7 +324,7 @@ class OpenApi : public testing::Test {
 TEST_F(OpenApi, ServersReturnEveryDescribedStatus) {
   Node& outside = start_outside();
   begin_slow_requests(outside);
-  ASSERT_TRUE(cluster_.start(kAtFirstLevel));
+  ASSERT_TRUE(cluster_.start({"--feature-level", "7"}));
   walk_without_leader();
   walk_without_successor();
   const Node& node = cluster_.follower();
@@ -336,7 +336,7 @@ TEST_F(OpenApi, ServersReturnEveryDescribedStatus) {
   walk_refusals(node);
   walk(cluster_.leader(), kOnLeader);
   walk(node, kBelowFeatureLevel);
-  walk(node, kAtLevel4);
+  walk(node, kCompaction);
   enable_access_control(cluster_);
   walk(node, kUsersAndRoles);
   walk_credentials(node);

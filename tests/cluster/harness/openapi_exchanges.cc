@@ -11,6 +11,8 @@ constexpr auto kPut = HttpMethod::kPut;
 constexpr auto kPost = HttpMethod::kPost;
 constexpr auto kDelete = HttpMethod::kDelete;
 
+constexpr const char* kKnowsLevel7 = "Anchor-Feature-Level: 7\r\n";
+
 }  // namespace
 
 const Exchanges kWithoutCluster{
@@ -247,7 +249,7 @@ const Exchanges kAdministration{
     {{kGet, kHead}, "/metrics", 200},
     {{kPost}, "/snapshot", 200},
     {{kGet}, "/backup", 200},
-    {{kGet}, "/backup/log?from=1", 200},
+    {{kGet}, "/backup/log?from=1", 200, kKnowsLevel7},
     {{kGet}, "/backup/log?from=0", 400},
     {{kDelete}, "/backup/report", 404},
     {{kPost}, "/backup/report", 200, "", R"({"target": "a", "age_ms": null, "interval_ms": 1})"},
@@ -304,25 +306,15 @@ const Exchanges kOnLeader{
 const Exchanges kBelowFeatureLevel{
     {{kGet, kHead}, "/auth", 200},
     {{kGet, kHead}, "/auth?consistency=stale", 200},
-    {{kPut}, "/settings", 409, "", R"({"feature_level": 2})"},
-    {{kPost}, "/auth/disable", 409},
-    {{kPut, kPost, kDelete}, "/auth/users/a", 409, "", R"({"roles": []})"},
-    {{kPost}, "/auth/users/a/tokens", 409},
-    {{kDelete}, "/auth/users/a/tokens/1", 409},
-    {{kPut, kDelete}, "/auth/roles/a", 409, "", "{}"},
-    {{kPost}, "/compact?revision=2", 409},
+    {{kPut}, "/settings", 409, "", R"({"feature_level": 8})"},
     {{kGet, kHead}, "/compression", 200},
-    {{kPut}, "/compression/excluded", 409, "", R"({"excluded": []})"},
     {{kPost}, "/compression/excluded", 409, "", R"({"add": [{"prefix": "a"}]})"},
-    {{kPost}, "/compression/retire", 409},
-    {{kPut}, "/settings", 409, "", R"({"compression": 0})"},
-    {{kPost}, "/txn", 409, "", R"({"success": [{"op": "put", "key": "a", "keep_value": true}]})"},
-    {{kPut, kPost}, "/kv/a?large=true", 409, "", std::string((1 << 20) + 1, 'v')},
     {{kPost}, "/remove", 200, "", R"({"id": "n4"})"},
-    {{kPut}, "/settings", 200, "", R"({"feature_level": 5, "quota_bytes": 10000000})"},
+    {{kPut}, "/settings", 409, "", R"({"feature_level": 6})"},
+    {{kPut}, "/settings", 200, "", R"({"quota_bytes": 10000000})"},
 };
 
-const Exchanges kAtLevel4{
+const Exchanges kCompaction{
     {{kPost}, "/compact?revision=2", 200},
     {{kPost}, "/compact?revision=2", 410},
     {{kPost}, "/compact?revision=1000000", 400},
@@ -330,7 +322,7 @@ const Exchanges kAtLevel4{
     // A snapshot leaves 8 MiB of the log.
     {{kPut, kPost, kPut, kPost}, "/kv/a?large=true", 200, "", std::string(3 << 19, 'v')},
     {{kPost}, "/snapshot", 200},
-    {{kGet}, "/backup/log?from=1", 410},
+    {{kGet}, "/backup/log?from=1", 410, kKnowsLevel7},
     {{kPost}, "/purge", 200},
     {{kPut, kPost}, "/kv/a?large=true", 413, "", std::string((3 << 19) + 1, 'v')},
     {{kPost},
@@ -369,6 +361,12 @@ const Exchanges kUsersAndRoles{
     {{kGet, kHead, kPut, kPost, kDelete}, "/auth/users/a", 404, "", R"({"roles": ["a"]})"},
     {{kPost}, "/auth/users/a/tokens", 404},
     {{kPut, kDelete}, "/auth/users/root", 409, "", R"({"roles": []})"},
+    {{kPut}, "/auth/roles/admin", 200, "", R"({"rights": ["root"]})"},
+    {{kPut}, "/auth/users/root", 200, "", R"({"roles": ["admin"]})"},
+    {{kPut, kDelete}, "/auth/roles/admin", 409, "", "{}"},
+    {{kPut}, "/auth/users/root", 200, "", R"({"roles": ["root"]})"},
+    {std::vector(8, kPost), "/auth/users/b/tokens", 200},
+    {{kPost}, "/auth/users/b/tokens", 409},
     {{kPut, kDelete}, "/auth/roles/root", 400, "", "{}"},
     {{kPut, kPost}, "/auth/users/a", 415, "Content-Type: text/plain\r\n", "{}"},
     {{kPut}, "/auth/roles/a", 415, "Content-Type: text/plain\r\n", "{}"},
@@ -382,24 +380,24 @@ const Exchanges kUsersAndRoles{
 
 const Exchanges kOwnCredentials{
     {{kPost}, "/auth/users/c", 200, "", R"({"password": "c"})"},
-    {{kPost}, "/auth/password", 409, "", kPasswordChange},
-    {{kPost}, "/auth/token", 409},
-    {{kPut}, "/settings", 200, "", R"({"feature_level": 5})"},
     {{kPost}, "/auth/token", 403, "Origin: http://other.example\r\n"},
     {{kPost}, "/auth/password", 200, "", kPasswordChange},
     {{kPost}, "/auth/token", 200},
 };
 
 const Exchanges kCompression{
-    {{kPut}, "/settings", 200, "", R"({"feature_level": 6, "compression": 1})"},
+    {{kPut}, "/settings", 200, "", R"({"compression": 1})"},
     {{kPut}, "/compression/excluded", 200, "", R"({"excluded": [{"prefix": "a"}]})"},
     {{kPut}, "/compression/excluded", 400, "", "{}"},
     {{kPut}, "/compression/excluded", 415, "Content-Type: text/plain\r\n", "{}"},
     {{kPost}, "/compression/retire", 200},
     {{kGet}, "/backup", 200, "Anchor-Feature-Level: 6\r\n"},
-    {{kGet}, "/backup/log", 200, "Anchor-Feature-Level: 6\r\n"},
+    {{kGet}, "/backup/log", 200, kKnowsLevel7},
+    {{kGet}, "/backup/log", 409, "Anchor-Feature-Level: 6\r\n"},
     {{kGet}, "/backup/log", 409},
     {{kPut}, "/settings", 200, "", R"({"feature_level": 8})"},
+    {{kGet}, "/backup", 409, kKnowsLevel7},
+    {{kGet}, "/backup/log", 409, kKnowsLevel7},
     {{kPost}, "/compression/excluded", 200, "", R"({"remove": [{"prefix": "a"}]})"},
     {{kPost}, "/compression/excluded", 404, "", R"({"remove": [{"prefix": "a"}]})"},
     {{kPost}, "/compression/excluded", 400, "", "{}"},

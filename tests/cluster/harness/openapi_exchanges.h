@@ -41,14 +41,14 @@ extern const Exchanges kBounds;
 extern const Exchanges kAdministration;
 // For the leader, since only it reports the progress of the others. n4 never catches up.
 extern const Exchanges kOnLeader;
-// Requires that n4 is still a member, and removes it.
+// For feature level 7. Requires that n4 is still a member, and removes it.
 extern const Exchanges kBelowFeatureLevel;
-extern const Exchanges kAtLevel4;
+extern const Exchanges kCompaction;
 // Requires that access control is on, and that root is the only user and has one token.
 extern const Exchanges kUsersAndRoles;
-// For a server alone at feature level 4, and a client with the token of root.
+// For a server alone, and a client with the token of root.
 extern const Exchanges kOwnCredentials;
-// Raises the feature level to 6.
+// For a server alone at feature level 6. Raises the level to 8.
 extern const Exchanges kCompression;
 // For a server with access control that knows no leader, and a client with an unknown token.
 extern const Exchanges kUnconfirmedToken;
