@@ -319,11 +319,8 @@ const Exchanges kCompaction{
     {{kPost}, "/compact?revision=2", 410},
     {{kPost}, "/compact?revision=1000000", 400},
     {{kPut, kPost}, "/kv/a?large=true", 200, "", std::string(3 << 19, 'v')},
-    // A snapshot leaves 8 MiB of the log.
-    {{kPut, kPost, kPut, kPost}, "/kv/a?large=true", 200, "", std::string(3 << 19, 'v')},
-    {{kPost}, "/snapshot", 200},
-    {{kGet}, "/backup/log?from=1", 410, kKnowsLevel7},
     {{kPost}, "/purge", 200},
+    {{kGet}, "/backup/log?from=1", 410, kKnowsLevel7},
     {{kPut, kPost}, "/kv/a?large=true", 413, "", std::string((3 << 19) + 1, 'v')},
     {{kPost},
      "/txn",
