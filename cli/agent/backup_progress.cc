@@ -133,8 +133,7 @@ void Progress::end() {
 }
 
 void Progress::follow_time(const Excerpt& excerpt) {
-  expects_time_ = excerpt.cluster_ms.has_value();
-  if (excerpt.cluster_ms.value_or(0) == 0) return;
+  if (excerpt.cluster_ms == 0) return;
   cluster_ms_ = excerpt.cluster_ms;
   cluster_read_at_ = BootClock::now();
 }
@@ -209,7 +208,7 @@ std::uint64_t Progress::present_ms() const {
   const std::lock_guard lock(mutex_);
   const std::uint64_t waited_ms = without_room_since_ ? elapsed_ms(*without_room_since_) : 0;
   const std::uint64_t now_ms = std::min(read_.time_ms + waited_ms, agent_.clock.now_ms());
-  if (!cluster_ms_) return expects_time_ ? 0 : now_ms;
+  if (!cluster_ms_) return 0;  // nothing expires until the cluster's time is known
   const std::uint64_t cluster_ms = *cluster_ms_ + elapsed_ms(cluster_read_at_);
   return now_ms > cluster_ms + kClocksDifferMs ? cluster_ms : now_ms;
 }

@@ -24,9 +24,8 @@ struct Excerpt : Position {
   // storage::mark_of() the entry before the records, and of their last; empty if unknown.
   std::string previous_mark{};
   std::string last_mark{};
-  // The cluster's time, by the server or else by the records. Zero if a later answer may tell it,
-  // and nullopt if the server and its log are too old for that.
-  std::optional<std::uint64_t> cluster_ms{};
+  // The cluster's time; zero if the server does not know it yet.
+  std::uint64_t cluster_ms = 0;
 };
 
 // Returns storage::mark_of() the last entry in the catalog's log. It is empty if there is none, or
@@ -118,7 +117,6 @@ class Progress {
   // right even if the agent and its server share a wrong clock.
   std::optional<std::uint64_t> cluster_ms_;
   BootClock::time_point cluster_read_at_;
-  bool expects_time_ = true;  // nothing expires until that time is known
 
   std::uint64_t stored_index_ = 0;
   std::uint64_t stored_ms_ = 0;  // all earlier writes are in stored segments, or before them

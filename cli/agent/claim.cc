@@ -16,12 +16,6 @@ constexpr std::size_t kOldClaimsMost = 500;
 // A takeover skips numbers, so that it wins against renewals that are written meanwhile.
 constexpr std::uint64_t kSkipped = 1000;
 
-// A released agent that may not delete takes over from itself again and again, and stores nothing.
-bool shows_work(const ClaimObject& before, const ClaimObject& now) {
-  return now.agent != before.agent || now.last != before.last ||
-         now.number % kSkipped != before.number % kSkipped;
-}
-
 }  // namespace
 
 Claim::Claim(AgentState& agent, raft::ClusterId cluster_id, Reserve& reserve)
@@ -41,7 +35,7 @@ bool Claim::covers(std::uint64_t index) const {
 std::uint64_t Claim::complete_ms(std::uint64_t index, std::uint64_t applied_ms,
                                  std::uint64_t known_ms) const {
   if (seen_->snapshot == 0) return seen_->time_ms;
-  // A released agent names its old snapshot also after a gap. Only its time shows that.
+  // An agent of 0.5.0 names its old snapshot also after a gap. Only its time shows that.
   const auto recent_ms = static_cast<std::uint64_t>(2 * idle_period_ / 1ms) + kClocksDifferMs;
   return covers(index) && seen_->time_ms + recent_ms > applied_ms
              ? applied_ms
@@ -52,7 +46,7 @@ Result<void> Claim::look() {
   const auto newest = newest_claim(store_, cluster_id_, seen_ ? seen_->number : 0);
   if (!newest) return std::unexpected(newest.error());
   looked_ = BootClock::now();
-  if (!seen_ || !*newest || shows_work(*seen_, **newest)) seen_since_ = looked_;
+  if (!seen_ || !*newest || seen_->name() != (*newest)->name()) seen_since_ = looked_;
   seen_ = *newest;
   return {};
 }

@@ -67,10 +67,9 @@ void EndpointWatch::report(Client& client, const std::string& endpoint,
                                   .stop = stop_.get_token()});
   const std::string task = "reporting to " + endpoint;
   if (reply) return agent_.log.succeeded(task);
-  // Released servers have no such route, and the next sighting shows what else is wrong.
-  if (!reply.error().server_code.empty() && reply.error().code != ExitCode::kNotFound &&
-      !reply.error().denied_permanently() && !reply.error().overload &&
-      reply.error().code != ExitCode::kNoLeader)
+  // The next sighting shows these other failures.
+  if (!reply.error().server_code.empty() && !reply.error().denied_permanently() &&
+      !reply.error().overload && reply.error().code != ExitCode::kNoLeader)
     agent_.log.failed(task, reply.error().cause);
 }
 

@@ -4,14 +4,12 @@
 
 #include <algorithm>
 #include <ctime>
-#include <ranges>
 #include <utility>
 
 #include "cli/backup/typed_time.h"
 #include "cli/http/answer.h"
 #include "cli/process/pause.h"
 #include "cli/snapshot/backup_download.h"
-#include "core/kv/types/capabilities.h"
 #include "core/storage/entry_mark.h"
 
 namespace anchor::cli::backup {
@@ -26,21 +24,6 @@ bool is_compacted(const std::expected<HttpReplyIn, Failure>& reply) {
   return !reply && reply.error().server_code == "compacted";
 }
 
-std::uint64_t level_in_reply(const HttpReplyIn& reply) {
-  return number_header(reply, "Anchor-Feature-Level").value_or(1);
-}
-
-std::optional<std::uint64_t> cluster_ms_in(const HttpReplyIn& reply,
-                                           const std::vector<raft::Entry>& entries) {
-  // A server that knows no majority's time may have dated the log by its own clock.
-  if (const auto told_s = number_header(reply, "Anchor-Time")) return *told_s * 1000;
-  for (const raft::Entry& entry : entries | std::views::reverse) {
-    if (const std::uint64_t time_ms = logged_ms_of(entry); time_ms != 0) return time_ms;
-  }
-  if (kv::level_has(level_in_reply(reply), kv::Capability::kLoggedTime)) return 0;
-  return std::nullopt;
-}
-
 }  // namespace
 
 HttpRequestOut log_request(std::uint64_t from, const std::stop_token& stop) {
@@ -51,18 +34,15 @@ HttpRequestOut log_request(std::uint64_t from, const std::stop_token& stop) {
 
 std::expected<Position, Failure> position_in(const std::expected<HttpReplyIn, Failure>& reply,
                                              std::uint64_t asked_ms) {
-  if (!reply) {
-    Failure failure = reply.error();
-    if (failure.code == ExitCode::kNotFound)
-      failure.cause += "; the server is too old for a continuous backup";
-    return std::unexpected(std::move(failure));
-  }
+  if (!reply) return std::unexpected(reply.error());
   const auto cluster_id = parse_cluster_id(reply->header("Anchor-Cluster-Id").value_or(""));
   const auto applied_index = number_header(*reply, "X-Applied-Index");
   const auto revision = number_header(*reply, "Anchor-Revision");
   if (!cluster_id || !applied_index || !revision) return std::unexpected(foreign_reply("log"));
-  return Position{*cluster_id, *applied_index, *revision, layout_at(level_in_reply(*reply)),
-                  asked_ms};
+  const auto level = number_header(*reply, "Anchor-Feature-Level");
+  if (!level || !reply->header("Anchor-Time"))
+    return std::unexpected(Failure{.cause = "the server is older than version 0.5.0: upgrade it"});
+  return Position{*cluster_id, *applied_index, *revision, layout_at(*level), asked_ms};
 }
 
 // A time from a clock that is ahead would make the backup seem complete, and old objects expired.
@@ -116,7 +96,7 @@ std::expected<Excerpt, Failure> LogFollower::ask(std::uint64_t from) {
   Excerpt excerpt{*position, entries->size(), std::move(reply->body),
                   std::string(reply->header("Anchor-Previous-Entry").value_or("")),
                   entries->empty() ? "" : storage::mark_of(entries->back())};
-  excerpt.cluster_ms = cluster_ms_in(*reply, *entries);
+  excerpt.cluster_ms = 1000 * number_header(*reply, "Anchor-Time").value_or(0);
   return excerpt;
 }
 

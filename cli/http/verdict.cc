@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "cli/http/endpoint.h"
-#include "core/base/released_texts.h"
 #include "core/base/text.h"
 
 namespace anchor::cli {
@@ -68,8 +67,7 @@ std::string hint_for_missing(const HttpRequestOut& request) {
     return "'anchorctl lease list' shows the leases";
   }
   if (target.starts_with("/auth"))
-    return "'anchorctl user list' and 'anchorctl role list' show what exists; 'no such route' "
-           "means that the server is too old";
+    return "'anchorctl user list' and 'anchorctl role list' show what exists";
   if (of_keys) return "'anchorctl ls' lists the keys";
   if (target.starts_with("/session")) return "the session may have expired; open another one";
   return "'anchorctl member list' shows the members";
@@ -216,8 +214,7 @@ std::optional<Failure> denial_in(const std::string& endpoint, const HttpReplyIn&
   if (error.code == "unauthenticated") {
     denial.hint = "give valid credentials with ANCHOR_TOKEN, --user, or --tls-cert and --tls-key";
   } else if (error.code == "forbidden") {
-    denial.not_owner = error.kind.empty() ? released_text::says_not_owner(error.message)
-                                          : error.kind == "not_owner";
+    denial.not_owner = error.kind == "not_owner";
     denial.hint =
         "'anchorctl auth status' shows your user and roles; root can change them with 'anchorctl "
         "user set' and 'anchorctl role set'";

@@ -26,10 +26,9 @@ Failure needs_steps(const std::string& cause) {
           "clients can see the states between the steps; to avoid that, change less at a time"};
 }
 
-// Servers of 0.5.0, and clusters below feature level 5, take only short lists.
+// Servers of 0.5.0 take only short lists.
 bool may_refuse_length(const Failure& failure) {
-  return failure.code == ExitCode::kFailed &&
-         (failure.server_code == "bad_request" || failure.server_code == "feature_level");
+  return failure.code == ExitCode::kFailed && failure.server_code == "bad_request";
 }
 
 }  // namespace

@@ -10,15 +10,10 @@ using io::HttpMethod;
 AccessAnswer change_access(HttpMethod method, const std::string& target, const Json& fields,
                            const Context& context) {
   const std::string body = fields.is_null() ? "" : fields.dump();
-  auto answer = ask_json(context.client, {.method = method,
-                                          .target = target,
-                                          .headers = {"Content-Type: application/json"},
-                                          .body = as_bytes(body)});
-  if (!answer && answer.error().server_code == "feature_level") {
-    answer.error().hint =
-        "'anchorctl settings feature_level=N' raises the level, which cannot be undone";
-  }
-  return answer;
+  return ask_json(context.client, {.method = method,
+                                   .target = target,
+                                   .headers = {"Content-Type: application/json"},
+                                   .body = as_bytes(body)});
 }
 
 ExitCode show_access(const AccessAnswer& answer, const Context& context,

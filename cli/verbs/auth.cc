@@ -26,8 +26,6 @@ class WhoamiVerb final : public Verb {
         for (const Json& keys : list_in(own, right))
           rows.push_back({{right}, {granted_keys_text(keys)}});
       }
-      if (!user.empty() && !own.contains("read"))
-        rows.push_back({{"rights"}, {"not reported by this older server"}});
       if (!is_set_in(own, "enabled"))
         rows.push_back({{"access control"}, {"off, so everything is allowed"}});
       return rows;
@@ -74,8 +72,7 @@ class AuthEnableVerb final : public Verb {
   ExitCode run(const Context& context) const override {
     auto answer = change_access(HttpMethod::kPost, "/auth/enable",
                                 {{"insecure_peers", insecure_peers_}}, context);
-    if (!answer && (answer.error().server_code == "feature_level" ||
-                    answer.error().server_code == "unauthenticated")) {
+    if (!answer && answer.error().server_code == "unauthenticated") {
       answer.error().hint =
           "set ANCHOR_TOKEN to the token from 'anchorctl user add root --role root'";
     }

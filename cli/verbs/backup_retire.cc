@@ -10,10 +10,6 @@ namespace anchor::cli {
 namespace {
 
 Failure retirement_failure(Failure failed) {
-  if (failed.server_code == "not_found") {
-    return {ExitCode::kFailed, "the server is too old to know of backups",
-            "name an upgraded server with --endpoints"};
-  }
   // The server's message lists the targets.
   if (failed.server_code == "unknown_backup") failed.hint.clear();
   if (failed.server_code == "bad_parameter") failed.code = ExitCode::kUsage;

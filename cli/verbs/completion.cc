@@ -308,9 +308,7 @@ class ClusterNames {
     Target target("/kv/");
     target.add("prefix", begun).add("keys", "true").add("consistency", "stale");
     target.add("limit", kMostKeys);
-    Json list = ask(Target(target).add("folders", "true").text());
-    // Servers up to version 0.4.0 list no folders.
-    if (list.empty() && was_refused_) list = ask(target.text());
+    const Json list = ask(target.add("folders", "true").text());
     // If the list is incomplete, the shell could complete a common prefix that not all keys have.
     if (list.value("more", Json(false)) == true) return {};
     std::set<std::string> words;
@@ -334,7 +332,6 @@ class ClusterNames {
     for (const std::string& endpoint : endpoints_) {
       const auto reply = client_.ask(endpoint, {.target = target}, {kPatience, kPatience});
       if (reply && denial_in(endpoint, *reply)) break;
-      was_refused_ |= reply && reply->status == 400;
       if (!reply || reply->status != 200) continue;
       if (auto json = json_of(*reply)) return *std::move(json);
     }
@@ -343,7 +340,6 @@ class ClusterNames {
 
   Client& client_;
   const std::vector<std::string> endpoints_;
-  bool was_refused_ = false;  // a server has found a request invalid
 };
 
 // Returns the choices in a placeholder such as "table|json|raw". Upper-case words, as in "FILE|-",

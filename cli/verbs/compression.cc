@@ -26,10 +26,6 @@ bool changes_single_prefixes(const Json& state) {
 
 std::expected<Json, Failure> ask_for_compression(const Context& context) {
   auto answer = ask_json(context.client, {.target = "/compression"});
-  if (!answer && answer.error().code == ExitCode::kNotFound) {
-    answer.error() = {ExitCode::kFailed, "the server is too old for compression",
-                      "upgrade all servers, then run 'anchorctl settings feature_level=6'"};
-  }
   if (answer && !answer->contains("enabled")) return std::unexpected(foreign_reply("enabled"));
   return answer;
 }
@@ -115,12 +111,8 @@ ExitCode print_compression(const Json& state, const Context& context) {
   print_table(rows, context);
   print_dictionaries(state, context);
   const auto is_current = [](const Json& each) { return text_in(each, "state") == "current"; };
-  if (!is_set_in(state, "available")) {
-    print_note("compression needs feature level 6", context,
-               "upgrade all servers, then run 'anchorctl settings feature_level=6', which cannot "
-               "be undone");
-  } else if (is_set_in(state, "enabled") &&
-             std::ranges::none_of(list_in(state, "dictionaries"), is_current)) {
+  if (is_set_in(state, "enabled") &&
+      std::ranges::none_of(list_in(state, "dictionaries"), is_current)) {
     print_note(
         "no current dictionary: the leader trains one once there is 1 MiB of data that compresses",
         context);

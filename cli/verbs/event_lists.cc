@@ -46,7 +46,6 @@ class EventLister {
     const HttpRequestOut request{.target = target, .headers = {"Accept: application/json"}};
     const Duration timeout = context_.options.timeout;
     auto answer = context_.client.ask(endpoint_, request, {timeout, timeout});
-    last_status_ = answer ? answer->status : 0;
     const auto reply = reply_or_failure(judge(endpoint_, request, std::move(answer)));
     if (!reply) return std::unexpected(reply.error());
     return json_of(*reply);
@@ -65,7 +64,6 @@ class EventLister {
     std::uint64_t dropped = 0;
     for (bool more = true; more;) {
       const auto page = get(Target("/record/events").add("since", since_ms).text());
-      if (last_status_ == 404) return fall_back(" runs an older version, which keeps no record");
       if (!page) return fall_back(" has not sent its record (" + page.error().cause + ")");
       if (!page->contains("recorded") || page->at("recorded") != true)
         return fall_back(" keeps no record");
@@ -84,7 +82,6 @@ class EventLister {
   const Context& context_;
   EventList list_;
   std::set<std::pair<std::uint64_t, std::string>> seen_;
-  long last_status_ = 0;
 };
 
 }  // namespace

@@ -93,7 +93,7 @@ class ImportVerb final : public Verb {
                    without_users_);
     arguments.number("--feature-level",
                      "with --into: the new cluster's level (default: the newest)",
-                     {.low = 1, .high = kv::kFeatureLevel}, feature_level_);
+                     {.low = kv::kLowestLevel, .high = kv::kFeatureLevel}, feature_level_);
     arguments.number("--voters", "anchor-go: the number of voters that the cluster had",
                      {.low = 1, .high = 1000}, sources_.go_cluster.voters);
     arguments.add("--alias", "NAME=ID,...",

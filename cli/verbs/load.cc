@@ -16,15 +16,6 @@
 namespace anchor::cli {
 namespace {
 
-std::expected<Json, Failure> ask_for_load(const std::string& target, const Context& context) {
-  auto answer = ask_json(context.client, {.target = target});
-  if (!answer && answer.error().code == ExitCode::kNotFound) {
-    answer.error() = {ExitCode::kFailed, "the server is too old for this command",
-                      "upgrade it, or name a newer one with --endpoints"};
-  }
-  return answer;
-}
-
 class ClientsVerb final : public Verb {
  public:
   VerbHelp help() const override {
@@ -35,7 +26,7 @@ class ClientsVerb final : public Verb {
     partial_.declare(arguments, "exit with 0 although the clients of some servers are missing");
   }
   ExitCode run(const Context& context) const override {
-    const auto answer = ask_for_load("/clients", context);
+    const auto answer = ask_json(context.client, {.target = "/clients"});
     if (!answer) return report(answer.error(), context);
     const auto loads = monitor::parse_clients(answer->dump());
     if (!loads) return report(foreign_reply("clients"), context);
@@ -85,7 +76,7 @@ ExitCode print_usage(const Json& usage, const Context& context) {
     rows.push_back(usage_row(folder, cell_text(*prefix, context.console)));
   }
   rows.push_back(usage_row(usage["total"], "(total)"));
-  // Older servers omit stored sizes, and so do the others for users who may not monitor.
+  // Servers omit stored sizes for users who may not monitor.
   const std::uint64_t stored = number_in(usage["total"], "stored_bytes");
   if (stored == 0 || stored == number_in(usage["total"], "bytes")) {
     constexpr int kStoredColumn = 2;
@@ -138,13 +129,13 @@ class DuVerb final : public Verb {
   bool reads_backup() const { return source_.url && backup::names_backup(*source_.url); }
 
   std::expected<Json, Failure> from_cluster(const Context& context) const {
-    return ask_for_load(Target("/usage")
-                            .add("prefix", query_.prefix)
-                            .add("depth", query_.depth)
-                            .add("limit", query_.limit)
-                            .add("separator", std::string(1, query_.separator))
-                            .text(),
-                        context);
+    const std::string target = Target("/usage")
+                                   .add("prefix", query_.prefix)
+                                   .add("depth", query_.depth)
+                                   .add("limit", query_.limit)
+                                   .add("separator", std::string(1, query_.separator))
+                                   .text();
+    return ask_json(context.client, {.target = target});
   }
 
   std::expected<Json, Failure> from_source(const std::string& url, const Context& context) const {

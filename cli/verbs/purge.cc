@@ -40,7 +40,6 @@ Json purge_at(const std::string& endpoint, const Context& context) {
       .method = io::HttpMethod::kPost, .target = "/purge", .harmless_twice = true};
   // The server saves all of its data first.
   auto sent = context.client.ask(endpoint, request, context.client.for_long_work(endpoint));
-  if (sent && sent->status == 404) return {{"error", "its version cannot purge: upgrade it"}};
   const auto reply = reply_or_failure(judge(endpoint, request, std::move(sent)));
   const auto answer = reply ? json_of(*reply) : std::unexpected(reply.error());
   return answer ? *answer : Json{{"error", answer.error().cause}};

@@ -133,11 +133,8 @@ class ListVerb final : public Verb {
     const auto printed = print_list(
         {.prefix = prefix_, .keys_only = true, .folders = folders_, .limit = limit_, .read = read_},
         context);
-    if (printed) return ExitCode::kOk;
-    Failure failed = printed.error();
-    if (folders_ && failed.server_code == "bad_parameter")
-      failed.hint = "servers up to version 0.4.0 list no folders; 'anchorctl du' shows the largest";
-    return report(failed, context);
+    if (!printed) return report(printed.error(), context);
+    return ExitCode::kOk;
   }
 
  private:

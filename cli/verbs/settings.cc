@@ -39,20 +39,18 @@ Result<void> add_setting(std::string_view word, Json& settings) {
   return {};
 }
 
-// Warns if backup agents may be unable to follow the change. Returns false if the user then
-// declines. Scripts are not asked.
+// Asks before a raise of the feature level, and warns if backup agents may be unable to follow it.
+// Returns false if the user declines. Scripts are not asked.
 bool accepts_raise(const Json& changes, const Context& context) {
   const std::uint64_t level = number_in(changes, "feature_level");
-  if (level <= kv::kLastPlainLevel) return true;
-  const std::string releases =
-      kv::level_has(level, kv::Capability::kPrefixChanges) ? "0.5.0 and older"
-      : kv::level_has(level, kv::Capability::kFairLogins)  ? "0.4.0 and older"
-                                                           : "0.1.0";
-  print_warning("backup agents of release " + releases + " cannot follow feature level " +
-                    std::to_string(level) +
-                    ", and stop storing writes: upgrade every 'anchorctl backup run' first, and "
-                    "every anchorctl that reads its backup",
-                context);
+  if (level < kv::kLowestLevel) return true;
+  if (level > kv::kOldestPeerLevel) {
+    print_warning("backup agents of release 0.5.0 cannot follow feature level " +
+                      std::to_string(level) +
+                      ", and stop storing writes: upgrade every 'anchorctl backup run' first, and "
+                      "every anchorctl that reads its backup",
+                  context);
+  }
   return !context.console.in_is_terminal ||
          confirmed("Raise the level? That cannot be undone.", context.console);
 }
@@ -96,7 +94,7 @@ class SettingsVerb final : public Verb {
     const auto answer = ask_json(context.client, request);
     if (!answer) {
       Failure failed = answer.error();
-      // A server of an older version takes a level that it lacks for a wrong value.
+      // A server of version 0.5.0 takes a level that it lacks for a wrong value.
       if (failed.code == ExitCode::kUsage && words_.size() == 1 &&
           parse()->contains("feature_level"))
         failed.hint = "all members must support the level; 'anchorctl status' shows their versions";

@@ -104,9 +104,7 @@ class PutVerb final : public Verb {
         .excludes("--ttl")
         .excludes("--lease")
         .excludes("--if-absent");
-    arguments
-        .flag("--large", "allow a value of up to 1.5 MiB; needs feature level 4", options_.large)
-        .excludes("--ttl");
+    arguments.flag("--large", "allow a value of up to 1.5 MiB", options_.large).excludes("--ttl");
     arguments.flag("--yes", "do not ask for confirmation if this breaks a lock", yes_);
   }
   ExitCode run(const Context& context) const override;

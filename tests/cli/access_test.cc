@@ -143,13 +143,12 @@ TEST(Denial, EndsEachVerbWithCode8AfterOneRequest) {
   }
 }
 
-TEST(Denial, MatchesTextOnlyIfServerSendsNoKind) {
+TEST(Denial, DecidesByKindAndNotByText) {
   const auto not_owner = [](const std::string& fields) {
     const HttpReplyIn reply{.status = 403, .body = R"({"code":"forbidden",)" + fields + "}"};
     return denial_in("n1", reply).value().not_owner;
   };
   EXPECT_TRUE(not_owner(R"("kind":"not_owner")"));
-  EXPECT_TRUE(not_owner(R"("error":"the user 'a' does not own this lease or session")"));
   EXPECT_FALSE(not_owner(R"("kind":"lacks_right","error":"on the key 'does not own'")"));
 }
 

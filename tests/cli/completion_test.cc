@@ -83,14 +83,6 @@ TEST(Completion, AsksTheClusterForKeysUpToTheNextSlash) {
   EXPECT_EQ(candidates({"--endpoints", node.endpoint(), "get", "a/c", "a/b"}), Words{"a/b/"});
 }
 
-TEST(Completion, AsksReleasedServerWithoutFolders) {
-  FakeNode node([](const io::HttpRequest& request) {
-    return request.target.contains("folders") ? response(400, "bad_parameter: unknown")
-                                              : response(200, R"({"kvs":[{"key":"a/b/1"}]})");
-  });
-  EXPECT_EQ(candidates({"--endpoints", node.endpoint(), "get", "a/"}), Words{"a/b/"});
-}
-
 TEST(Completion, OffersNoKeysWithoutCompleteAnswer) {
   EXPECT_EQ(candidates({"--endpoints", dead_endpoint(), "get", "a"}), Words{});
   FakeNode stranger(response(200, "hello"));

@@ -45,12 +45,5 @@ TEST(CompressionVerb, SendsOnlyChangedPrefixesFromFeatureLevel8) {
   EXPECT_EQ(run_at(node, {"--exclude", ""}).code, ExitCode::kUsage);
 }
 
-TEST(CompressionVerb, NamesNextStepForOlderServerOrLevel) {
-  const FakeNode older(error_response(404, "not_found"));
-  EXPECT_TRUE(run_at(older, {}).error.contains("too old"));
-  const FakeNode lower(response(200, R"({"enabled": false, "available": false})"));
-  EXPECT_TRUE(run_at(lower, {}).error.contains("feature_level=6"));
-}
-
 }  // namespace
 }  // namespace anchor::cli::compression_test

@@ -85,8 +85,7 @@ TEST(Events, SinceJoinsPagesOfRecordWithRecentEvents) {
 
 TEST(Events, SinceShowsRecentEventsAndFailsWithoutRecord) {
   for (const auto& [status, note] :
-       {std::pair(404, "an older version"), std::pair(200, "keeps no record"),
-        std::pair(503, "not sent")}) {
+       {std::pair(200, "keeps no record"), std::pair(503, "not sent")}) {
     FakeNode node([code = status](const io::HttpRequest& request) {
       if (request.target.starts_with("/record")) return response(code, R"({"recorded":false})");
       return events(event(1, "01.999", "n1") + "," + event(2, "02.000", "n1"));

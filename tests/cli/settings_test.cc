@@ -26,24 +26,25 @@ TEST(Settings, SwitchesCompressionByWordOrNumber) {
   EXPECT_EQ(run_cli({"settings", "compression=much"}).code, ExitCode::kUsage);
 }
 
-TEST(Settings, WarnsOfOlderAgentsBeforeLevel6AndAsksOnlyOnATerminal) {
+TEST(Settings, WarnsOfOlderAgentsBeforeLevel8AndAsksOnlyOnATerminal) {
   FakeNode node(response(200, "{}"));
-  const std::vector<std::string> raise{"settings", "feature_level=6", "--endpoints",
+  const std::vector<std::string> raise{"settings", "feature_level=8", "--endpoints",
                                        node.endpoint()};
   EXPECT_EQ(run_cli(raise).code, ExitCode::kUsage);
   EXPECT_TRUE(node.requests().empty());
   const CliResult in_script = run_cli(raise, "");
   EXPECT_EQ(in_script.code, ExitCode::kOk);
   EXPECT_TRUE(in_script.error.starts_with("warning: backup agents")) << in_script.error;
-  EXPECT_EQ(run_cli({"settings", "feature_level=5", "--endpoints", node.endpoint()}).error, "");
+  EXPECT_TRUE(in_script.error.contains("0.5.0 cannot follow feature level 8")) << in_script.error;
 }
 
-TEST(Settings, WarnsOfAllOlderAgentsBeforeLevel7) {
+TEST(Settings, AsksWithoutWarningBeforeLevelsThatAllAgentsFollow) {
   FakeNode node(response(200, "{}"));
-  const CliResult result =
-      run_cli({"settings", "feature_level=7", "--endpoints", node.endpoint()}, "");
-  EXPECT_TRUE(result.error.contains("0.4.0 and older cannot follow feature level 7"))
-      << result.error;
+  for (const char* level : {"feature_level=6", "feature_level=7"}) {
+    const std::vector<std::string> raise{"settings", level, "--endpoints", node.endpoint()};
+    EXPECT_EQ(run_cli(raise).code, ExitCode::kUsage);
+    EXPECT_EQ(run_cli(raise, "").error, "");
+  }
 }
 
 TEST(Settings, RefusesInvalidSettings) {
