@@ -11,7 +11,7 @@
 
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
-#include "cli/library/include/anchor/client.h"
+#include "cli/include/anchor/client.h"
 
 namespace anchor::cli {
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "cli/http/client.h"
-#include "cli/library/include/anchor/client.h"
+#include "cli/include/anchor/client.h"
 
 namespace anchor::cli {
 

@@ -32,7 +32,7 @@ add_library(anchor::client ALIAS anchor_client)
 foreach(target anchor_client_api anchor_client)
   target_compile_features(${target} PUBLIC cxx_std_23)
   target_include_directories(${target} BEFORE
-    PUBLIC $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include> PRIVATE ${root})
+    PUBLIC $<BUILD_INTERFACE:${root}/cli/include> PRIVATE ${root})
   target_link_libraries(${target} PRIVATE CURL::libcurl Threads::Threads
     $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>
     $<BUILD_INTERFACE:$<TARGET_NAME_IF_EXISTS:anchor_warnings>>)
@@ -54,7 +54,7 @@ set_target_properties(anchor_client PROPERTIES EXPORT_NAME client)
 write_basic_package_version_file(anchor-config-version.cmake COMPATIBILITY SameMajorVersion)
 install(TARGETS anchor_client EXPORT anchor-targets
   ARCHIVE COMPONENT development INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
-install(DIRECTORY include/ TYPE INCLUDE COMPONENT development)
+install(DIRECTORY ${root}/cli/include/ TYPE INCLUDE COMPONENT development)
 install(EXPORT anchor-targets NAMESPACE anchor:: DESTINATION ${package} COMPONENT development)
 install(FILES anchor-config.cmake ${CMAKE_CURRENT_BINARY_DIR}/anchor-config-version.cmake
   DESTINATION ${package} COMPONENT development)
