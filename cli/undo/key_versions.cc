@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "cli/http/key_calls.h"
-#include "cli/undo/value_display.h"
 #include "core/kv/types/limits.h"
 #include "io/text/json_bytes.h"
 
@@ -129,39 +128,6 @@ Json Difference::json() const {
   fields["before"] = before ? before->json() : Json();
   fields["after"] = after ? after->json() : Json();
   return fields;
-}
-
-void Difference::print_name(const Console& console) const {
-  console.out << action() << " " << cell_text(key(), console) << "\n";
-}
-
-void Difference::print(bool by_lines, const Context& context) const {
-  const Console& console = context.console;
-  const bool leases_differ = before && after && before->lease != after->lease;
-  ValuePair values;
-  if (before) values.before = before->value;
-  if (after) values.after = after->value;
-  if ((by_lines || console.out_is_terminal) && values.has_lines()) {
-    std::string line = (!before ? "+ " : !after ? "- " : "~ ") + cell_text(key(), console);
-    if (before && after && leases_differ) {
-      line += "  (lease " + std::to_string(before->lease) + " becomes " +
-              std::to_string(after->lease) + ")";
-    }
-    print_table({{{line, !before  ? Color::kGreen
-                         : !after ? Color::kRed
-                                  : Color::kYellow}}},
-                context);
-    return print_changed_lines(values, context);
-  }
-  const auto print_line = [&](const char* sign, const Version& version,
-                              std::optional<std::string_view> other, Color color) {
-    std::string line =
-        sign + cell_text(version.key, console) + "  " + value_cell(version.value, other, console);
-    if (leases_differ) line += "  (lease " + std::to_string(version.lease) + ")";
-    print_table({{{line, color}}}, context);
-  };
-  if (before) print_line("- ", *before, values.after, Color::kRed);
-  if (after) print_line("+ ", *after, values.before, Color::kGreen);
 }
 
 std::expected<void, Failure> for_each_difference(const KeysAt& before, const KeysAt& after,

@@ -67,11 +67,6 @@ struct Difference {
   const std::string& key() const { return before ? before->key : after.value().key; }
   const char* action() const { return !before ? "create" : !after ? "delete" : "change"; }
   Json json() const;
-  // Prints the action and the key, and no value.
-  void print_name(const Console& console) const;
-  // Prints a line with '-' for `before`, and one with '+' for `after`. On a terminal, and with
-  // `by_lines`, a value of several lines gets a line for its key and then those that differ.
-  void print(bool by_lines, const Context& context) const;
 };
 
 // Passes the differences to `take` in the order of their keys.

@@ -175,4 +175,42 @@ void print_changed_lines(const ValuePair& values, const Context& context) {
   LinePrinter(values, context).print();
 }
 
+void print_action(const Difference& difference, const Console& console) {
+  console.out << difference.action() << " " << cell_text(difference.key(), console) << "\n";
+}
+
+void print_difference(const Difference& difference, bool by_lines, const Context& context) {
+  const auto& before = difference.before;
+  const auto& after = difference.after;
+  const Console& console = context.console;
+  const bool leases_differ = before && after && before->lease != after->lease;
+  ValuePair values;
+  if (before) values.before = before->value;
+  if (after) values.after = after->value;
+  if ((by_lines || console.out_is_terminal) && values.has_lines()) {
+    std::string line = (!before  ? "+ "
+                        : !after ? "- "
+                                 : "~ ") +
+                       cell_text(difference.key(), console);
+    if (before && after && leases_differ) {
+      line += "  (lease " + std::to_string(before->lease) + " becomes " +
+              std::to_string(after->lease) + ")";
+    }
+    print_table({{{line, !before  ? Color::kGreen
+                         : !after ? Color::kRed
+                                  : Color::kYellow}}},
+                context);
+    return print_changed_lines(values, context);
+  }
+  const auto print_line = [&](const char* sign, const Version& version,
+                              std::optional<std::string_view> other, Color color) {
+    std::string line =
+        sign + cell_text(version.key, console) + "  " + value_cell(version.value, other, console);
+    if (leases_differ) line += "  (lease " + std::to_string(version.lease) + ")";
+    print_table({{{line, color}}}, context);
+  };
+  if (before) print_line("- ", *before, values.after, Color::kRed);
+  if (after) print_line("+ ", *after, values.before, Color::kGreen);
+}
+
 }  // namespace anchor::cli::undo

@@ -6,6 +6,7 @@
 
 #include "cli/command/arguments.h"
 #include "cli/command/context.h"
+#include "cli/undo/key_versions.h"
 
 // Shows how a value has changed. A terminal gets only the parts that differ, and is told of
 // everything else that is left out.
@@ -37,5 +38,11 @@ std::string value_cell(std::string_view value, std::optional<std::string_view> o
 
 // Prints the removed and the added lines, each with two unchanged ones around it.
 void print_changed_lines(const ValuePair& values, const Context& context);
+
+// Prints the action and the key, and no value.
+void print_action(const Difference& difference, const Console& console);
+// Prints a line with '-' for `before`, and one with '+' for `after`. On a terminal, and with
+// `by_lines`, a value of several lines gets a line for its key and then those that differ.
+void print_difference(const Difference& difference, bool by_lines, const Context& context);
 
 }  // namespace anchor::cli::undo

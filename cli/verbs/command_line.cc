@@ -10,7 +10,6 @@
 #include "cli/command/connection_options.h"
 #include "cli/http/client.h"
 #include "cli/http/endpoint.h"
-#include "cli/verbs/verbs.h"
 #include "core/base/assert.h"
 #include "core/base/program_version.h"
 #include "core/base/similar_word.h"

@@ -10,7 +10,7 @@
 
 #include "cli/command/context.h"
 #include "cli/process/failure.h"
-#include "cli/verbs/verb.h"
+#include "cli/verbs/verbs.h"
 
 namespace CLI {
 class App;

@@ -212,7 +212,7 @@ ExitCode EditVerb::keep(const Draft& draft, const Found& original, Failure failu
     failure = {ExitCode::kConditionFailed, "the key was changed while you edited it"};
     const bool differs = original ? !present || present->value != original->value : !!present;
     if (differs && context.console.out_is_terminal)
-      undo::Difference{original, present}.print(/*by_lines=*/true, context);
+      undo::print_difference({original, present}, /*by_lines=*/true, context);
     if (!context.console.out_is_terminal)
       failure.hint = "'anchorctl history KEY --lines' shows the other change";
     context.console.out.flush();

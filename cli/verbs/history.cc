@@ -197,8 +197,9 @@ ExitCode DiffVerb::run(const Context& context) const {
   const auto compared = undo::for_each_difference(
       before, after, [&](const undo::Difference& difference) -> std::expected<void, Failure> {
         differs = true;
-        context.options.format == OutputFormat::kJson ? list.add(difference.json())
-                                                      : difference.print(by_lines_, context);
+        context.options.format == OutputFormat::kJson
+            ? list.add(difference.json())
+            : undo::print_difference(difference, by_lines_, context);
         return {};
       });
   if (!compared) return report(compared.error(), context);

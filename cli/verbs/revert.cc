@@ -5,8 +5,8 @@
 #include "cli/backup/backup_source.h"
 #include "cli/config/source_folder.h"
 #include "cli/undo/past_change.h"
-#include "cli/undo/revert_plan.h"
 #include "cli/undo/value_display.h"
+#include "cli/undo/write_plan.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "core/raft/types/successor.h"
@@ -194,7 +194,8 @@ void RevertVerb::print_difference(const undo::Difference& difference, Skip skip,
     if (skip != Skip::kNone) json["skipped"] = skip_text(skip).name;
     list.add(json);
   } else if (skip == Skip::kNone) {
-    has_values ? difference.print(by_lines_, context) : difference.print_name(context.console);
+    has_values ? undo::print_difference(difference, by_lines_, context)
+               : undo::print_action(difference, context.console);
   }
 }
 

@@ -115,9 +115,9 @@ void SyncVerb::print_difference(const undo::Difference& difference, const Contex
       io::put_bytes(line, "after", "after_encoding", difference.after->value);
     print_json(line, context);
   } else if (has_values) {
-    difference.print(/*by_lines=*/true, context);
+    undo::print_difference(difference, /*by_lines=*/true, context);
   } else {
-    difference.print_name(context.console);
+    undo::print_action(difference, context.console);
   }
 }
 

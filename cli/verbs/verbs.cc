@@ -31,7 +31,6 @@ std::span<const VerbFamily> verb_families() {
       {"Access control and TLS", role_verbs},
       {"Access control and TLS", cert_verbs},
       {"Backups and undo", backup_verbs},
-      {"Backups and undo", backup_retire_verbs},
       {"Backups and undo", history_verbs},
       {"Backups and undo", revert_verbs},
       {"Moving data", snapshot_verbs},
