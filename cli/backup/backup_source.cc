@@ -9,6 +9,7 @@
 
 #include "cli/backup/backup_timeline.h"
 #include "cli/backup/typed_time.h"
+#include "cli/http/cluster_probe.h"
 #include "core/base/text.h"
 #include "core/raft/types/successor.h"
 #include "io/monitor/format.h"

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "cli/backup/backup_timeline.h"
+#include "cli/http/cluster_probe.h"
 #include "core/base/crc32c.h"
 #include "core/base/text.h"
 

@@ -1,7 +1,6 @@
 #include "cli/backup/object_names.h"
 
 #include <array>
-#include <charconv>
 #include <ranges>
 
 #include "core/base/text.h"
@@ -71,12 +70,6 @@ std::string layout_folder(Layout layout) {
 
 std::string cluster_folder(raft::ClusterId id, Layout layout) {
   return hex16(id.value()) + "/" + layout_folder(layout);
-}
-
-std::optional<raft::ClusterId> parse_cluster_id(std::string_view text) {
-  std::uint64_t id = 0;
-  std::from_chars(text.data(), text.data() + text.size(), id, 16);
-  return hex16(id) == text ? std::optional(raft::ClusterId(id)) : std::nullopt;
 }
 
 NameRange numbered(std::uint64_t low, std::uint64_t high, std::size_t most) {

@@ -40,8 +40,6 @@ inline constexpr std::uint64_t kClockJumpMs = 10'000;
 // Returns the folder that holds the five above. The last three are always in that of the first
 // layout.
 std::string cluster_folder(raft::ClusterId id, Layout layout = Layout::kFirst);
-// Parses 16 hexadecimal digits.
-std::optional<raft::ClusterId> parse_cluster_id(std::string_view text);
 
 // The state of a cluster at a moment when the agent had read all of its log.
 struct Reached {

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/base/text.h"
-#include "io/text/json_fields.h"
 
 namespace anchor::cli {
 namespace {
@@ -27,7 +26,8 @@ HttpRequestOut etcd_probe(const std::stop_token& stop) {
 }
 
 raft::ClusterId id_in_header(const HttpReplyIn& reply) {
-  return cluster_id_in(reply.header("Anchor-Cluster-Id").value_or(""));
+  return parse_cluster_id(reply.header("Anchor-Cluster-Id").value_or(""))
+      .value_or(raft::ClusterId());
 }
 
 bool needs_etcd_probe(const HttpExchanges::Answer& live) {
@@ -43,7 +43,7 @@ ShownCluster shown_in(const HttpExchanges::Answer& answer) {
   if (const raft::ClusterId id = id_in_header(*answer); id != raft::ClusterId()) return id;
   const io::Json json = io::Json::parse(answer->body, nullptr, /*allow_exceptions=*/false);
   if (!json.is_object() || !json.contains("header")) return raft::ClusterId();
-  return raft::ClusterId(parse_number(io::text_in(json["header"], "cluster_id")).value_or(0));
+  return raft::ClusterId(etcd_number_in(json["header"], "cluster_id"));
 }
 
 NoReply of_other_cluster(raft::ClusterId other, raft::ClusterId own) {
@@ -62,10 +62,16 @@ std::string cluster_header(raft::ClusterId id) {
   return "Anchor-Cluster: " + hex16(id.value());
 }
 
-raft::ClusterId cluster_id_in(std::string_view text) {
+std::optional<raft::ClusterId> parse_cluster_id(std::string_view text) {
   std::uint64_t id = 0;
-  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), id, 16);
-  return raft::ClusterId(parsed.ptr == text.data() + text.size() ? id : 0);
+  std::from_chars(text.data(), text.data() + text.size(), id, 16);
+  return hex16(id) == text ? std::optional(raft::ClusterId(id)) : std::nullopt;
+}
+
+std::uint64_t etcd_number_in(const io::Json& object, const char* name) {
+  const std::string text = io::text_in(object, name);
+  if (text.starts_with('-')) return 0 - parse_number(text.substr(1)).value_or(0);
+  return parse_number(text).value_or(0);
 }
 
 ShownCluster probe_cluster(HttpSender& sender, const std::string& endpoint,

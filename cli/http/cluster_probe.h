@@ -2,10 +2,12 @@
 
 #include <expected>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "cli/http/http_exchange.h"
 #include "core/raft/types/raft_types.h"
+#include "io/text/json_fields.h"
 
 namespace anchor::cli {
 
@@ -37,7 +39,11 @@ struct Addressee {
 // Returns the header line with which servers of any other cluster refuse a request.
 std::string cluster_header(raft::ClusterId id);
 
-// Returns zero if the text is not an id in hexadecimal digits.
-raft::ClusterId cluster_id_in(std::string_view text);
+// Parses 16 hexadecimal digits in lower case.
+std::optional<raft::ClusterId> parse_cluster_id(std::string_view text);
+
+// Reads a number of etcd's JSON, which has numbers as text and leaves out zeros. A negative number
+// wraps around.
+std::uint64_t etcd_number_in(const io::Json& object, const char* name);
 
 }  // namespace anchor::cli

@@ -1,7 +1,6 @@
 #include "cli/http/whole_list.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <utility>
@@ -15,14 +14,6 @@ namespace {
 
 // The answer and its pages are in memory together.
 constexpr std::size_t kWholeListBytes = 512 << 20;
-
-// etcd's JSON has numbers as text, and leaves out zeros.
-std::int64_t etcd_number_in(const Json& object, const char* name) {
-  const std::string text = text_in(object, name);
-  std::int64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
-}
 
 std::string range_request_of(const KeyPages::Query& query) {
   // An empty key is invalid, and a zero byte as the end means that there is no end.
@@ -98,7 +89,8 @@ class PageMaker {
     if (!query_.keys_only) io::put_bytes(entry, "value", "encoding", value);
     for (const char* name : {"create_revision", "mod_revision", "version"})
       entry[name] = etcd_number_in(item, name);
-    entry["lease"] = kv::lease_of_etcd_id(etcd_number_in(item, "lease")).value();
+    const auto lease = static_cast<std::int64_t>(etcd_number_in(item, "lease"));
+    entry["lease"] = kv::lease_of_etcd_id(lease).value();
   }
 
   void begin_page() {
@@ -155,10 +147,9 @@ std::expected<std::deque<std::string>, Failure> read_whole_list(Client& client,
   const Json answer = Json::parse(body, take, /*allow_exceptions=*/false);
   const auto revision =
       answer.contains("header") ? etcd_number_in(answer["header"], "revision") : 0;
-  if (!is_valid || revision <= 0)
+  if (!is_valid || revision == 0)
     return std::unexpected(Failure{.cause = "the answer is incomplete or invalid"});
-  return pages.finish(static_cast<std::uint64_t>(revision),
-                      static_cast<std::uint64_t>(etcd_number_in(answer, "count")));
+  return pages.finish(revision, etcd_number_in(answer, "count"));
 }
 
 }  // namespace anchor::cli

@@ -1,7 +1,6 @@
 #include "cli/undo/past_change.h"
 
 #include <algorithm>
-#include <charconv>
 #include <sstream>
 
 #include "cli/undo/key_history.h"
@@ -10,18 +9,14 @@
 namespace anchor::cli::undo {
 
 Result<Revisions> Revisions::parse(const std::string& text) {
-  const auto number_of = [](std::string_view digits) -> std::uint64_t {
-    std::uint64_t number = 0;
-    const char* const end = digits.data() + digits.size();
-    return std::from_chars(digits.data(), end, number).ptr == end ? number : 0;
-  };
   constexpr const char* kExpected = "expected ascending revisions above 1, such as 7 or 7-9,12";
   Revisions revisions;
   std::istringstream parts(text);
   for (std::string part; std::getline(parts, part, ',');) {
     const std::size_t dash = part.find('-');
-    const std::uint64_t from = number_of(part.substr(0, dash));
-    const std::uint64_t to = dash == std::string::npos ? from : number_of(part.substr(dash + 1));
+    const std::uint64_t from = parse_number(part.substr(0, dash)).value_or(0);
+    const std::uint64_t to =
+        dash == std::string::npos ? from : parse_number(part.substr(dash + 1)).value_or(0);
     if (from <= (revisions.empty() ? 1 : revisions.last()) || to < from) return failure(kExpected);
     revisions.runs_.emplace_back(from, to);
   }

@@ -138,9 +138,6 @@ std::expected<std::uint64_t, Failure> WritePlan::apply() {
   auto allowed = check_steps();
   if (allowed) allowed = confirm();
   if (!allowed) return std::unexpected(allowed.error());
-  const auto cluster_id = ask_cluster_id(context_.client);
-  if (!cluster_id) return std::unexpected(cluster_id.error());
-  cluster_id_ = *cluster_id;
   while (written_ < size()) {
     const std::span<const Write> step = next_step();
     auto revision = send(step);
@@ -169,17 +166,12 @@ std::expected<std::uint64_t, Failure> WritePlan::apply() {
 
 void WritePlan::print_undo(const Selection& selection) const {
   if (revisions_.empty()) return;
-  std::string flags = "--undo " + revisions_.text() + " --cluster " + printed_word(cluster_id_);
+  std::string flags =
+      "--undo " + revisions_.text() + " --cluster " + hex16(context_.client.cluster().value());
   if (selection.reach != Reach::kFolder) flags += selection.is_one_key() ? " --exact" : " --prefix";
   if (revisions_.first() != revisions_.last()) flags += " --in-steps";
   print_note("to undo this: " + printed_command(context_.options, "revert", selection.key, flags),
              context_);
-}
-
-std::expected<std::string, Failure> ask_cluster_id(Client& client) {
-  const auto members = ask_json(client, {.target = "/members"});
-  if (!members) return std::unexpected(members.error());
-  return text_in(*members, "cluster_id");
 }
 
 std::expected<RevertPlan::Skip, Failure> RevertPlan::add(const Difference& difference) {

@@ -17,8 +17,6 @@ namespace anchor::cli::undo {
 // Returns whether the key is a place in the queue of a lock or an election, also of etcd's clients.
 bool is_lock(const std::optional<Version>& version);
 
-std::expected<std::string, Failure> ask_cluster_id(Client& client);
-
 // Names keys of one kind in a message.
 class KeyTally {
  public:
@@ -79,7 +77,6 @@ class WritePlan {
   std::size_t step_keys_ = kv::kExtendedElements / 2;
   std::size_t written_ = 0;
   Revisions revisions_;
-  std::string cluster_id_;
 };
 
 // Chooses the writes that put old values back.

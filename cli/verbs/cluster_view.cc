@@ -84,9 +84,10 @@ std::vector<Peer> peers_of(const NodeView& view) {
 void note_foreign(NodeView& view, Client& client) {
   if (!view.status) return;
   const std::string id = text_in(*view.status, "cluster_id");
-  if (cluster_id_in(id) == raft::ClusterId()) return;
-  if (client.cluster() == raft::ClusterId()) client.stay_with(cluster_id_in(id));
-  if (cluster_id_in(id) == client.cluster()) return;
+  const raft::ClusterId shown = parse_cluster_id(id).value_or(raft::ClusterId());
+  if (shown == raft::ClusterId()) return;
+  if (client.cluster() == raft::ClusterId()) client.stay_with(shown);
+  if (shown == client.cluster()) return;
   view.foreign = true;
   view.ready = false;
   view.problem = "it belongs to another cluster, " + id;

@@ -15,6 +15,7 @@
 #include "cli/http/key_calls.h"
 #include "cli/process/child_process.h"
 #include "cli/process/signal_queue.h"
+#include "cli/undo/value_display.h"
 #include "cli/undo/write_plan.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"

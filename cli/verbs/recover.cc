@@ -153,7 +153,7 @@ std::optional<Failure> working_member(const std::string& endpoint,
                                       raft::ClusterId cluster_id, const Context& context) {
   if (auto unchecked = unchecked_server(endpoint, answer)) return unchecked;
   const Json status = answer ? json_of(*answer).value_or(Json::object()) : Json::object();
-  if (cluster_id_in(text_in(status, "cluster_id")) != cluster_id) return std::nullopt;
+  if (parse_cluster_id(text_in(status, "cluster_id")) != cluster_id) return std::nullopt;
   const std::string who = text_in(status, "node_id") + " at " + endpoint;
   const std::string leader = text_in(status, "leader_id");
   if (leader.empty()) {

@@ -7,6 +7,7 @@
 #include "cli/undo/past_change.h"
 #include "cli/undo/value_display.h"
 #include "cli/undo/write_plan.h"
+#include "cli/verbs/incomplete_results.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "core/raft/types/successor.h"
@@ -50,6 +51,12 @@ struct ShownRevert {
   undo::RevertPlan plan;
   std::map<Skip, undo::KeyTally> skipped{};
 };
+
+// A client knows its cluster after its first request.
+std::expected<raft::ClusterId, Failure> running_cluster(Client& client) {
+  TRY(await_current_state(client));
+  return client.cluster();
+}
 
 class RevertVerb final : public Verb {
  public:
@@ -140,14 +147,13 @@ std::expected<PastKeys, Failure> RevertVerb::past_keys(const Context& context) c
 
 std::expected<PastKeys, Failure> RevertVerb::keys_before_change(const Context& context) const {
   if (source_.cluster_id) {
-    const auto running = undo::ask_cluster_id(context.client);
-    if (!running) return std::unexpected(running.error());
-    if (backup::parse_cluster_id(*running) != source_.cluster_id) {
-      return std::unexpected(Failure{ExitCode::kUsage,
-                                     "the change was made in cluster " +
-                                         hex16(source_.cluster_id->value()) +
-                                         ", but the endpoints are of cluster " + *running,
-                                     "nothing was written; check --endpoints"});
+    const raft::ClusterId running = TRY(running_cluster(context.client));
+    if (running != source_.cluster_id) {
+      return std::unexpected(
+          Failure{ExitCode::kUsage,
+                  "the change was made in cluster " + hex16(source_.cluster_id->value()) +
+                      ", but the endpoints are of cluster " + hex16(running.value()),
+                  "nothing was written; check --endpoints"});
     }
   }
   auto change = undo::PastChange::read(selection(), undone_, context);
@@ -160,22 +166,20 @@ std::expected<PastKeys, Failure> RevertVerb::keys_before_change(const Context& c
 std::expected<PastKeys, Failure> RevertVerb::keys_in_backup(const Context& context) const {
   auto source = backup::Source::open(source_, context, to_);
   if (!source) return std::unexpected(source.error());
-  const auto running_text = undo::ask_cluster_id(context.client);
-  if (!running_text) return std::unexpected(running_text.error());
-  const auto running = backup::parse_cluster_id(*running_text);
-  if (running) source->prefer(*running, to_);
+  const raft::ClusterId running = TRY(running_cluster(context.client));
+  source->prefer(running, to_);
   const auto replay = source->replay_to(to_);
   if (!replay) return std::unexpected(replay.error());
   if (running != replay->cluster_id() && !source_.cluster_id) {
     return std::unexpected(
         Failure{ExitCode::kUsage,
                 "the backup has " + backup::describe_state(*replay) +
-                    ", but the endpoints are of cluster " + *running_text,
+                    ", but the endpoints are of cluster " + hex16(running.value()),
                 "to write these values anyway, as after a restore, add --cluster " +
                     hex16(replay->cluster_id().value())});
   }
   const bool related =
-      running == replay->cluster_id() || (running && is_successor(*running, replay->cluster_id()));
+      running == replay->cluster_id() || is_successor(running, replay->cluster_id());
   print_note("the values are those of " + backup::describe_state(*replay), context);
   return PastKeys{undo::keys_in_store(replay->store(), selection()), !related};
 }

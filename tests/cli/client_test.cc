@@ -60,7 +60,8 @@ class RawNode {
       static_cast<void>(::recv(connection.number(), request.data(), request.size(), 0));
       if (!parts.empty()) {
         constexpr std::string_view kLive =
-            "HTTP/1.1 200 OK\r\nAnchor-Cluster-Id: ff\r\nContent-Length: 0\r\n\r\n";
+            "HTTP/1.1 200 OK\r\nAnchor-Cluster-Id: 00000000000000ff\r\n"
+            "Content-Length: 0\r\n\r\n";
         ::send(connection.number(), kLive.data(), kLive.size(), MSG_NOSIGNAL);
         static_cast<void>(::recv(connection.number(), request.data(), request.size(), 0));
       }
