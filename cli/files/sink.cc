@@ -10,16 +10,13 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
-#include <random>
 #include <utility>
 #include <vector>
 
 #include "cli/process/failure.h"
 #include "core/base/assert.h"
-#include "core/base/text.h"
 
 namespace anchor::cli {
 namespace {
@@ -59,40 +56,29 @@ bool copy_attributes(int from, int to) {
   return true;
 }
 
+Result<io::StagedFile> stage_for(const std::filesystem::path& place) {
+  using io::StagedFile;
+  // Replacing a file by a rename needs no write permission for it, but cp(1) needs it.
+  const auto existing = TRY(io::File::open_if_exists(place, O_WRONLY));
+  auto part = StagedFile::create(place, StagedFile::part_path(place), O_RDWR | O_EXCL);
+  if (part || !existing) return part;
+  // The file is writable, but its directory is not.
+  std::error_code none;
+  const auto elsewhere = std::filesystem::temp_directory_path(none) / place.filename();
+  return StagedFile::create(place, StagedFile::part_path(elsewhere), O_RDWR | O_EXCL);
+}
+
 }  // namespace
 
 Result<std::unique_ptr<AtomicFile>> AtomicFile::create(const std::string& path) {
-  std::string place = followed(path);
-  // Replacing a file by a rename needs no write permission for it, but cp(1) needs it.
-  const auto existing = io::File::open_if_exists(place, O_WRONLY);
-  if (!existing) return std::unexpected(existing.error());
-  std::random_device random;
-  const std::string suffix = ".part-" + hex16((std::uint64_t{random()} << 32) | random());
-  std::string part_path = place + suffix;
-  auto part = io::File::open(part_path, O_RDWR | O_CREAT | O_EXCL);
-  if (!part && *existing) {
-    // The file is writable, but its directory is not.
-    std::error_code none;
-    const auto elsewhere = std::filesystem::temp_directory_path(none);
-    part_path = (elsewhere / std::filesystem::path(place).filename()).string() + suffix;
-    part = io::File::open(part_path, O_RDWR | O_CREAT | O_EXCL);
-  }
-  if (!part) return std::unexpected(part.error());
-  return std::unique_ptr<AtomicFile>(
-      new AtomicFile(std::move(place), std::move(part_path), *std::move(part)));
+  io::StagedFile part = TRY(stage_for(followed(path)));
+  return std::unique_ptr<AtomicFile>(new AtomicFile(std::move(part)));
 }
 
-AtomicFile::AtomicFile(std::string path, std::string part_path, io::File part)
-    : path_(std::move(path)),
-      part_path_(std::move(part_path)),
-      part_(std::move(part)),
+AtomicFile::AtomicFile(io::StagedFile part)
+    : part_(std::move(part)),
       done_(::eventfd(0, EFD_CLOEXEC)),
       thread_([this] { await_signal(); }) {}
-
-AtomicFile::~AtomicFile() {
-  stop_thread();
-  if (!keeps_part_) ::unlink(part_path_.c_str());
-}
 
 void AtomicFile::stop_thread() {
   if (!thread_.joinable()) return;
@@ -105,38 +91,26 @@ void AtomicFile::await_signal() const {
                                 {.fd = done_.number(), .events = POLLIN, .revents = 0}}};
   while (::poll(events.data(), events.size(), -1) < 0) ANCHOR_ASSERT(errno == EINTR);
   if (events[0].revents == 0) return;
-  ::unlink(part_path_.c_str());
+  ::unlink(part_.temporary_path().c_str());
   std::_Exit(static_cast<int>(ExitCode::kInterrupted));
 }
 
-Result<void> AtomicFile::append(ByteView bytes) {
-  const Result<void> written = part_.write_at(size_bytes_, bytes);
-  size_bytes_ += bytes.size();
-  return written;
-}
-
-Result<void> AtomicFile::restart() {
-  size_bytes_ = 0;
-  if (::ftruncate(part_.descriptor(), 0) == 0) return {};
-  return std::unexpected(io::system_error("cannot write " + part_path_, errno));
-}
-
 Result<void> AtomicFile::finish() {
-  if (const Result<void> synced = part_.sync(); !synced) return synced;
+  TRY(part_.file().sync());
   // From here on a signal must not end the process, or the file could be left half written.
   stop_thread();
   if (!take_place()) return copy_into_place();
-  return io::sync_directory(directory_of(path_));
+  return io::sync_directory(directory_of(part_.path()));
 }
 
 // Fails if a rename would lose properties of the existing file, or is not possible: from another
 // file system, or over a file that is a mount point.
-bool AtomicFile::take_place() const {
-  const auto existing = io::File::open_if_exists(path_, O_WRONLY);
+bool AtomicFile::take_place() {
+  const auto existing = io::File::open_if_exists(part_.path(), O_WRONLY);
   if (!existing) return false;
   if (*existing) {
     const int from = (*existing)->descriptor();
-    const int to = part_.descriptor();
+    const int to = part_.file().descriptor();
     struct stat file{};
     if (::fstat(from, &file) != 0 || file.st_nlink > 1) return false;
     if (::fchown(to, file.st_uid, file.st_gid) != 0 || !copy_attributes(from, to) ||
@@ -144,17 +118,17 @@ bool AtomicFile::take_place() const {
       return false;
     }
   }
-  return std::rename(part_path_.c_str(), path_.c_str()) == 0;
+  return part_.replace().has_value();
 }
 
 Result<void> AtomicFile::copy_into_place() {
-  auto file = io::File::open(path_, O_WRONLY | O_CREAT);
+  auto file = io::File::open(part_.path(), O_WRONLY | O_CREAT);
   if (!file) return std::unexpected(file.error());
   const auto old_size = file->size_bytes();
   if (!old_size) return std::unexpected(old_size.error());
   // If there is not enough space for the new content, the old content is kept.
   const int descriptor = file->descriptor();
-  const auto size = static_cast<off_t>(size_bytes_);
+  const auto size = static_cast<off_t>(part_.size_bytes());
   const auto kept = static_cast<off_t>(*old_size);
   int error = size == 0 || ::fallocate(descriptor, 0, 0, size) == 0 ? 0 : errno;
   // Some network file systems cannot reserve space. The C library then writes to each new block.
@@ -164,22 +138,23 @@ Result<void> AtomicFile::copy_into_place() {
   }
   if (error != 0 && error != EOPNOTSUPP) {
     static_cast<void>(!::ftruncate(descriptor, kept));
-    return std::unexpected(io::system_error("cannot write " + path_, error));
+    return std::unexpected(io::system_error("cannot write " + part_.path(), error));
   }
   std::vector<std::byte> piece(1 << 20);
   Result<void> written;
-  for (std::uint64_t at = 0; written && at < size_bytes_; at += piece.size()) {
-    const auto read = part_.read_at(at, piece);
+  for (std::uint64_t at = 0; written && at < part_.size_bytes(); at += piece.size()) {
+    const auto read = part_.file().read_at(at, piece);
     written = read ? file->write_at(at, ByteView(piece).first(*read))
                    : Result<void>(std::unexpected(read.error()));
   }
   if (written && ::ftruncate(descriptor, size) != 0) {
-    written = std::unexpected(io::system_error("cannot write " + path_, errno));
+    written = std::unexpected(io::system_error("cannot write " + part_.path(), errno));
   }
   if (written) written = file->sync();
   if (written) return {};
-  keeps_part_ = true;
-  return failure(written.error().message + "; " + part_path_ + " has the complete data");
+  part_.keep();
+  return failure(written.error().message + "; " + part_.temporary_path() +
+                 " has the complete data");
 }
 
 bool is_standard_output(const std::string& path) {

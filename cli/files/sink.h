@@ -27,32 +27,29 @@ class AtomicFile {
  public:
   // Requires: `path` is a regular file that may be written, or does not exist.
   static Result<std::unique_ptr<AtomicFile>> create(const std::string& path);
-  ~AtomicFile();
+  ~AtomicFile() { stop_thread(); }
   AtomicFile(const AtomicFile&) = delete;
   AtomicFile& operator=(const AtomicFile&) = delete;
 
-  Result<void> append(ByteView bytes);
+  Result<void> append(ByteView bytes) { return part_.append(bytes); }
   // Discards what was appended.
-  Result<void> restart();
+  Result<void> restart() { return part_.restart(); }
   // Syncs the new content to disk, then puts it in place. Call once, after all other functions.
   Result<void> finish();
 
  private:
-  AtomicFile(std::string path, std::string part_path, io::File part);
+  explicit AtomicFile(io::StagedFile part);
 
   // Removes the temporary file and exits if a signal arrives. Runs on its own thread until `done_`.
   void await_signal() const;
   void stop_thread();
   // Replaces the file by renaming the temporary one. Returns false if that is not possible.
-  bool take_place() const;
+  bool take_place();
   Result<void> copy_into_place();
 
-  const std::string path_;       // of the file itself, not of a symbolic link to it
-  const std::string part_path_;  // of the temporary file
-  io::File part_;
-  std::uint64_t size_bytes_ = 0;
-  bool keeps_part_ = false;
+  // Declared first, so that signals wait until the temporary file is removed.
   const SignalQueue signals_;
+  io::StagedFile part_;    // its path is that of the file itself, not of a symbolic link to it
   const Descriptor done_;  // readable when the thread must end
   std::thread thread_;
 };

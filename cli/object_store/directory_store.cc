@@ -5,9 +5,7 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstdio>
 #include <filesystem>
-#include <random>
 #include <system_error>
 #include <utility>
 
@@ -19,8 +17,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// An unfinished file has the name of its object, this mark and a random number.
-constexpr std::string_view kPartMark = ".part-";
+constexpr std::string_view kPartMark = io::StagedFile::kPartMark;
 
 Error::Kind store_kind_of(int error_number) {
   switch (error_number) {
@@ -63,14 +60,9 @@ std::unexpected<Error> read_failure(const Error& error, const fs::path& path) {
   return store_failure(error);
 }
 
-// Returns whether a call has failed because the file system does not have it.
-bool file_system_lacks_call(int error_number = errno) {
-  return error_number == EINVAL || error_number == ENOSYS || error_number == EOPNOTSUPP;
-}
-
 Result<void> sync_folder(const fs::path& folder) {
   const Result<void> synced = io::sync_directory(folder);
-  if (synced || file_system_lacks_call(synced.error().error_number)) return {};
+  if (synced || io::file_system_lacks_call(synced.error().error_number)) return {};
   return file_failure("sync", folder, synced.error().error_number);
 }
 
@@ -81,52 +73,41 @@ Result<void> create_folder(const fs::path& folder) {
   return sync_folder(folder.parent_path());
 }
 
-// Gives a file its name, unless another file has it. Returns false with errno set.
-bool name_if_absent(const char* part, const char* name) {
-  // NFS has only the second way, SMB the first, and some FUSE mounts only the third.
-  if (renameat2(AT_FDCWD, part, AT_FDCWD, name, RENAME_NOREPLACE) == 0) return true;
-  if (!file_system_lacks_call()) return errno == EEXIST;
-  if (link(part, name) == 0) return true;
-  if (!file_system_lacks_call() && errno != EPERM) return errno == EEXIST;
-  return access(name, F_OK) == 0 || (errno == ENOENT && std::rename(part, name) == 0);
-}
-
 class FileUpload final : public ObjectStore::Upload {
  public:
-  FileUpload(fs::path path, io::File part) : path_(std::move(path)), part_(std::move(part)) {}
-  ~FileUpload() override { unlink(part_.path().c_str()); }
-  FileUpload(const FileUpload&) = delete;
-  FileUpload& operator=(const FileUpload&) = delete;
+  explicit FileUpload(io::StagedFile part) : part_(std::move(part)) {}
 
   Result<void> append(std::string_view bytes) override {
     // A server on the same disk would wait for gigabytes that are synced together.
     constexpr std::uint64_t kUnsyncedBytes = 16 << 20;
-    const std::uint64_t offset = std::exchange(size_bytes_, size_bytes_ + bytes.size());
-    if (auto written = part_.write_at(offset, as_bytes(bytes)); !written)
+    const std::uint64_t offset = part_.size_bytes();
+    if (auto written = part_.append(as_bytes(bytes)); !written)
       return store_failure(written.error());
-    const auto passes = [&](std::uint64_t step) { return offset / step != size_bytes_ / step; };
+    const auto passes = [&](std::uint64_t step) {
+      return offset / step != part_.size_bytes() / step;
+    };
     // The disk works while the next bytes are encoded. The sync reports any error.
     constexpr std::uint64_t kUnwrittenBytes = 1 << 20;
-    if (passes(kUnwrittenBytes)) sync_file_range(part_.descriptor(), 0, 0, SYNC_FILE_RANGE_WRITE);
+    if (passes(kUnwrittenBytes))
+      sync_file_range(part_.file().descriptor(), 0, 0, SYNC_FILE_RANGE_WRITE);
     return passes(kUnsyncedBytes) ? sync() : Result<void>();
   }
 
   Result<void> finish() override {
     if (auto synced = sync(); !synced) return synced;
-    if (auto closed = part_.close(); !closed) return store_failure(closed.error());
-    if (!name_if_absent(part_.path().c_str(), path_.c_str())) return file_failure("create", path_);
-    return sync_folder(path_.parent_path());
+    if (auto closed = part_.file().close(); !closed) return store_failure(closed.error());
+    const Result<void> placed = part_.place_if_absent();
+    if (!placed && placed.error().error_number != EEXIST) return store_failure(placed.error());
+    return sync_folder(fs::path(part_.path()).parent_path());
   }
 
  private:
-  Result<void> sync() const {
-    if (auto synced = part_.sync(); !synced) return store_failure(synced.error());
+  Result<void> sync() {
+    if (auto synced = part_.file().sync(); !synced) return store_failure(synced.error());
     return {};
   }
 
-  const fs::path path_;
-  io::File part_;
-  std::uint64_t size_bytes_ = 0;
+  io::StagedFile part_;
 };
 
 class DirectoryStore final : public ObjectStore {
@@ -160,11 +141,9 @@ class DirectoryStore final : public ObjectStore {
     if (error) return file_failure("create", location(name), error.value());
     if (auto created = create_folder(path.parent_path()); !created)
       return std::unexpected(created.error());
-    const fs::path part_path =
-        path.string() + std::string(kPartMark) + std::to_string(std::random_device()());
-    auto part = io::File::open(part_path, O_WRONLY | O_CREAT | O_EXCL);
+    auto part = io::StagedFile::create(path, io::StagedFile::part_path(path));
     if (!part) return store_failure(part.error());
-    return std::make_unique<FileUpload>(path, *std::move(part));
+    return std::make_unique<FileUpload>(*std::move(part));
   }
 
   Result<void> remove(const std::string& name) override {

@@ -2,7 +2,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstdio>
 #include <filesystem>
 #include <random>
 #include <string>
@@ -28,45 +27,21 @@ std::string unique_suffix() {
   return hex16((std::uint64_t{random()} << 32) | random());
 }
 
-// Writes a file under a temporary name until it is published. Unlike AtomicFile, it does not keep
-// the mode of an existing file, which may be too open for a key.
-class StagedPem {
- public:
-  explicit StagedPem(const std::string& path)
-      : path_(path), part_path_(path + ".part-" + unique_suffix()) {}
-  ~StagedPem() { ::unlink(part_path_.c_str()); }
-  StagedPem(const StagedPem&) = delete;
-  StagedPem& operator=(const StagedPem&) = delete;
-
-  Result<void> write(const std::string& text, mode_t mode) const {
-    const auto file = io::File::open(part_path_, O_WRONLY | O_CREAT | O_EXCL);
-    if (!file) return std::unexpected(file.error());
-    // A server that runs as another user must be able to read its renewed key.
-    if (struct stat old{}; ::geteuid() == 0 && ::lstat(path_.c_str(), &old) == 0) {
-      if (::fchown(file->descriptor(), old.st_uid, old.st_gid) != 0) return last_error();
-    }
-    if (::fchmod(file->descriptor(), mode) != 0) return last_error();
-    if (auto written = file->write_at(0, as_bytes(text)); !written) return written;
-    return file->sync();
-  }
-  Result<void> publish(bool replace) const {
-    const char* const from = part_path_.c_str();
-    const unsigned flags = replace ? 0 : RENAME_NOREPLACE;
-    if (::renameat2(AT_FDCWD, from, AT_FDCWD, path_.c_str(), flags) == 0) return {};
-    // NFS does not support the flag.
-    if (errno == EINVAL && ::link(from, path_.c_str()) == 0) return {};
-    return last_error();
-  }
-
- private:
-  Result<void> last_error() const {
-    const int reason = errno;
-    return std::unexpected(io::system_error("cannot write " + path_, reason));
-  }
-
-  const std::string path_;
-  const std::string part_path_;
-};
+// Writes a file under a temporary name. Unlike AtomicFile, it does not keep the mode of an existing
+// file, which may be too open for a key.
+Result<io::StagedFile> stage_pem(const std::string& path, const std::string& text, mode_t mode) {
+  io::StagedFile staged = TRY(io::StagedFile::create(path, io::StagedFile::part_path(path)));
+  const int descriptor = staged.file().descriptor();
+  // A server that runs as another user must be able to read its renewed key.
+  struct stat old{};
+  const bool keeps_owner = ::geteuid() == 0 && ::lstat(path.c_str(), &old) == 0;
+  if ((keeps_owner && ::fchown(descriptor, old.st_uid, old.st_gid) != 0) ||
+      ::fchmod(descriptor, mode) != 0)
+    return std::unexpected(io::system_error("cannot write " + path, errno));
+  TRY(staged.append(as_bytes(text)));
+  TRY(staged.file().sync());
+  return staged;
+}
 
 // Returns why servers that trust this CA would refuse the certificate.
 Result<void> check_issued(const io::CertificateRequest& request, io::CertifiedKey issued,
@@ -166,13 +141,11 @@ Result<void> CertVerb::save(const io::CertifiedKey& issued) const {
   std::filesystem::create_directories(directory_, error);
   if (error) return failure("cannot create " + directory_ + ": " + error.message());
   const SignalQueue deferred;  // Ctrl-C must not leave a new key beside an old certificate
-  const StagedPem key(new_file(".key"));
-  const StagedPem certificate(new_file(".crt"));
-  Result<void> done = key.write(issued.key.text, io::kOwnerOnly);
-  if (done) done = certificate.write(issued.certificate.text, 0644);
-  if (done) done = key.publish(force_);
-  if (done) done = certificate.publish(force_);
-  return done ? io::sync_directory(directory_) : done;
+  io::StagedFile key = TRY(stage_pem(new_file(".key"), issued.key.text, io::kOwnerOnly));
+  io::StagedFile certificate = TRY(stage_pem(new_file(".crt"), issued.certificate.text, 0644));
+  TRY(force_ ? key.replace() : key.place_if_absent());
+  TRY(force_ ? certificate.replace() : certificate.place_if_absent());
+  return io::sync_directory(directory_);
 }
 
 ExitCode CertVerb::run(const Context& context) const {

@@ -194,15 +194,12 @@ Result<void> RecordWriter::write(const Record& news, bool packs) {
 // Readers see the old file or the new one.
 Result<io::File> RecordWriter::replace(std::uint64_t number, const std::string& bytes) const {
   const std::string temporary = record_folder_in(directory_) + "/next";
-  const std::string path = record_file_path(directory_, number);
   ::unlink(temporary.c_str());
-  auto file = io::File::open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_APPEND);
-  if (!file) return file;
-  if (const auto written = append_to_record(*file, bytes); !written)
-    return std::unexpected(written.error());
-  if (::rename(temporary.c_str(), path.c_str()) != 0)
-    return std::unexpected(io::system_error("cannot replace " + path, errno));
-  return file;
+  io::StagedFile staged = TRY(io::StagedFile::create(record_file_path(directory_, number),
+                                                     temporary, O_WRONLY | O_EXCL | O_APPEND));
+  TRY(append_to_record(staged.file(), bytes));
+  TRY(staged.replace());
+  return std::move(staged.file());
 }
 
 // Age is the time that the newer files cover, so a clock that jumps deletes nothing.

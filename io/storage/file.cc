@@ -8,10 +8,12 @@
 #include <sys/statvfs.h>
 #include <cerrno>
 #include <cstdio>
+#include <random>
 #include <system_error>
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/text.h"
 
 namespace anchor::io {
 
@@ -26,6 +28,10 @@ Error::Kind kind_of_errno(int error_number, Error::Kind other) {
 Error system_error(const std::string& what, int error_number, Error::Kind kind) {
   return {what + ": " + std::generic_category().message(error_number),
           kind_of_errno(error_number, kind), error_number};
+}
+
+bool file_system_lacks_call(int error_number) {
+  return error_number == EINVAL || error_number == ENOSYS || error_number == EOPNOTSUPP;
 }
 
 Result<std::optional<File>> File::open_if_exists(const std::string& path, int flags) {
@@ -131,6 +137,61 @@ Result<void> File::close() {
   return std::unexpected(system_error("cannot write " + path_, errno));
 }
 
+std::string StagedFile::part_path(const std::string& path) {
+  std::random_device random;
+  return path + std::string(kPartMark) + hex16((std::uint64_t{random()} << 32) | random());
+}
+
+Result<StagedFile> StagedFile::create(std::string path, const std::string& temporary_path,
+                                      int flags) {
+  File file = TRY(File::open(temporary_path, flags | O_CREAT));
+  return StagedFile(std::move(path), std::move(file));
+}
+
+StagedFile::StagedFile(StagedFile&& other) noexcept
+    : path_(std::move(other.path_)),
+      temporary_path_(std::move(other.temporary_path_)),
+      file_(std::move(other.file_)),
+      size_bytes_(other.size_bytes_),
+      removes_(std::exchange(other.removes_, false)) {}
+
+StagedFile::~StagedFile() {
+  if (removes_) ::unlink(temporary_path_.c_str());
+}
+
+Result<void> StagedFile::append(ByteView bytes) {
+  return file_.write_at(std::exchange(size_bytes_, size_bytes_ + bytes.size()), bytes);
+}
+
+Result<void> StagedFile::restart() {
+  size_bytes_ = 0;
+  if (::ftruncate(file_.descriptor(), 0) == 0) return {};
+  return std::unexpected(system_error("cannot write " + temporary_path_, errno));
+}
+
+Result<void> StagedFile::replace() {
+  if (std::rename(temporary_path_.c_str(), path_.c_str()) != 0)
+    return std::unexpected(system_error("cannot replace " + path_, errno));
+  keep();
+  return {};
+}
+
+Result<void> StagedFile::place_if_absent() {
+  const char* const from = temporary_path_.c_str();
+  const char* const to = path_.c_str();
+  const auto refusal = [this](int error_number) {
+    return std::unexpected(system_error("cannot create " + path_, error_number));
+  };
+  // NFS has only the second way, SMB the first, and some FUSE mounts only the third.
+  if (::renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) == 0) return {};
+  if (!file_system_lacks_call(errno)) return refusal(errno);
+  if (::link(from, to) == 0) return {};
+  if (!file_system_lacks_call(errno) && errno != EPERM) return refusal(errno);
+  if (::access(to, F_OK) == 0) return refusal(EEXIST);
+  if (errno != ENOENT || std::rename(from, to) != 0) return refusal(errno);
+  return {};
+}
+
 FilePlace::FilePlace(const File& file, std::string path) : path_(std::move(path)) {
   struct stat status{};
   if (::fstat(file.descriptor(), &status) == 0) identity_ = {status.st_dev, status.st_ino};
@@ -206,13 +267,15 @@ Result<void> sync_directory(const std::string& path) {
 
 Result<void> replace_file(const std::string& directory, std::string_view name, ByteView bytes) {
   const std::string path = directory + "/" + std::string(name);
-  {
-    const Result<File> file = File::open(path + ".tmp", O_WRONLY | O_CREAT | O_TRUNC);
-    if (!file) return std::unexpected(file.error());
-    if (Result<void> written = file->write_at(0, bytes); !written) return written;
-    if (Result<void> synced = file->sync(); !synced) return synced;
-  }
-  return rename_durably(path + ".tmp", path);
+  StagedFile staged = TRY(StagedFile::create(path, path + ".tmp", O_WRONLY | O_TRUNC));
+  TRY(staged.append(bytes));
+  TRY(staged.file().sync());
+  TRY(staged.file().close());
+  // Opened first, so that a lack of descriptors changes nothing.
+  const File folder =
+      TRY(File::open(std::filesystem::path(path).parent_path(), O_RDONLY | O_DIRECTORY));
+  TRY(staged.replace());
+  return sync_open_directory(folder);
 }
 
 Result<void> rename_durably(const std::filesystem::path& from, const std::filesystem::path& to) {

@@ -22,6 +22,9 @@ Error::Kind kind_of_errno(int error_number, Error::Kind other = Error::Kind::kSy
 Error system_error(const std::string& what, int error_number,
                    Error::Kind kind = Error::Kind::kSystem);
 
+// Returns whether a call has failed because the file system does not have it.
+bool file_system_lacks_call(int error_number);
+
 // Advises the kernel to read this part of a file into its cache, and does not wait for that.
 void prefetch_file(int descriptor, std::uint64_t offset, std::size_t bytes);
 
@@ -66,6 +69,47 @@ class File {
 
   int descriptor_;  // -1 after a move or close()
   std::string path_;
+};
+
+// A new file that has a temporary name until it is complete, so that nobody finds a part of it.
+// The destructor removes that name. Syncs of the file and of its directory are left to the caller.
+class StagedFile {
+ public:
+  // A temporary name that no other writer uses has this mark and a random number.
+  static constexpr std::string_view kPartMark = ".part-";
+  static std::string part_path(const std::string& path);
+
+  // `flags` are those of open(2); O_CREAT is added.
+  static Result<StagedFile> create(std::string path, const std::string& temporary_path,
+                                   int flags = O_WRONLY | O_EXCL);
+  StagedFile(StagedFile&& other) noexcept;
+  ~StagedFile();
+
+  const std::string& path() const { return path_; }
+  const std::string& temporary_path() const { return temporary_path_; }
+  File& file() { return file_; }
+  std::uint64_t size_bytes() const { return size_bytes_; }
+
+  Result<void> append(ByteView bytes);
+  // Discards what was appended.
+  Result<void> restart();
+
+  // Renames the file to its path, in place of any file there.
+  Result<void> replace();
+  // Gives the file its path. Fails with EEXIST if another file has it.
+  Result<void> place_if_absent();
+  // Makes the destructor leave the temporary name alone.
+  void keep() { removes_ = false; }
+
+ private:
+  StagedFile(std::string path, File file)
+      : path_(std::move(path)), temporary_path_(file.path()), file_(std::move(file)) {}
+
+  std::string path_;
+  std::string temporary_path_;
+  File file_;
+  std::uint64_t size_bytes_ = 0;
+  bool removes_ = true;
 };
 
 // The path at which the next start must find an open file. Writes and syncs of a file that was
