@@ -11,11 +11,9 @@ namespace {
 
 using io::HttpMethod;
 
-class WhoamiVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"whoami", "show your user, and the permissions of all its roles", "anchorctl whoami"};
-  }
+struct WhoamiVerb final : Verb {
+  static constexpr VerbHelp kHelp{"whoami", "show your user, and the permissions of all its roles",
+                                  "anchorctl whoami"};
   ExitCode run(const Context& context) const override {
     return show_access(ask_json(context.client, {.target = "/auth"}), context, [](const Json& own) {
       const std::string user = text_in(own, "user");
@@ -33,12 +31,9 @@ class WhoamiVerb final : public Verb {
   }
 };
 
-class AuthStatusVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"auth status", "show whether access control is on, and your user",
-            "anchorctl auth status"};
-  }
+struct AuthStatusVerb final : Verb {
+  static constexpr VerbHelp kHelp{"auth status", "show whether access control is on, and your user",
+                                  "anchorctl auth status"};
   ExitCode run(const Context& context) const override {
     const auto answer = ask_json(context.client, {.target = "/auth"});
     if (answer && text_in(*answer, "user").empty() && context.options.security.has_credentials()) {
@@ -57,21 +52,19 @@ class AuthStatusVerb final : public Verb {
   }
 };
 
-class AuthEnableVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"auth enable", "switch access control on; needs a user with the 'root' permission",
-            "anchorctl user add root --role root        prints the token; keep it\n"
-            "ANCHOR_TOKEN=... anchorctl auth enable"};
-  }
+struct AuthEnableVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "auth enable", "switch access control on; needs a user with the 'root' permission",
+      "anchorctl user add root --role root        prints the token; keep it\n"
+      "ANCHOR_TOKEN=... anchorctl auth enable"};
   void declare(Arguments& arguments) override {
     arguments.flag("--insecure-peers",
                    "accept peer ports without TLS, through which all data can be read and changed",
-                   insecure_peers_);
+                   insecure_peers);
   }
   ExitCode run(const Context& context) const override {
     auto answer = change_access(HttpMethod::kPost, "/auth/enable",
-                                {{"insecure_peers", insecure_peers_}}, context);
+                                {{"insecure_peers", insecure_peers}}, context);
     if (!answer && answer.error().server_code == "unauthenticated") {
       answer.error().hint =
           "set ANCHOR_TOKEN to the token from 'anchorctl user add root --role root'";
@@ -79,16 +72,13 @@ class AuthEnableVerb final : public Verb {
     return show_done(answer, "access control is on", context);
   }
 
- private:
-  bool insecure_peers_ = false;
+  bool insecure_peers = false;
 };
 
-class AuthDisableVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"auth disable", "switch access control off; users and roles are kept",
-            "anchorctl auth disable"};
-  }
+struct AuthDisableVerb final : Verb {
+  static constexpr VerbHelp kHelp{"auth disable",
+                                  "switch access control off; users and roles are kept",
+                                  "anchorctl auth disable"};
   ExitCode run(const Context& context) const override {
     return show_done(change_access(HttpMethod::kPost, "/auth/disable", {}, context),
                      "access control is off", context);

@@ -24,39 +24,36 @@ namespace {
 
 constexpr const char* kBackupUrlHelp = "the backup: a directory, or s3://BUCKET/PREFIX";
 
-class BackupRunVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"backup run", "store snapshots and the log of a cluster continuously",
-            "anchorctl backup run --to /var/backups/anchor --key-file backup.key\n"
-            "anchorctl backup run --to s3://bucket/anchor --keep 48h,14d\n"
-            "anchorctl backup run --to 's3://bucket/anchor?endpoint=https://minio:9000'"};
-  }
+struct BackupRunVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "backup run", "store snapshots and the log of a cluster continuously",
+      "anchorctl backup run --to /var/backups/anchor --key-file backup.key\n"
+      "anchorctl backup run --to s3://bucket/anchor --keep 48h,14d\n"
+      "anchorctl backup run --to 's3://bucket/anchor?endpoint=https://minio:9000'"};
   void declare(Arguments& arguments) override {
-    arguments.text("--to", "URL", kBackupUrlHelp, url_).required();
+    arguments.text("--to", "URL", kBackupUrlHelp, url).required();
     arguments.texts("--key-file", "FILE",
                     "encrypt with this key; 'openssl rand -hex 32' makes one. To change the key, "
                     "repeat the flag with the old one",
-                    key_files_);
+                    key_files);
     arguments.parsed("--keep", "TIME,...",
                      "keep every revision of the first time, then one snapshot for each of so many "
                      "hours, days, weeks or years, such as 24h,7d,4w (default: all)",
-                     backup::parse_retention, options_.retention);
+                     backup::parse_retention, options.retention);
     arguments.duration("--interval", "store new entries after this time (default 3s)",
-                       {.least = 10ms, .most = 3600s}, options_.interval);
+                       {.least = 10ms, .most = 3600s}, options.interval);
     arguments.duration("--snapshot-every",
                        "store a snapshot after this time, if the data has changed (default 6h)",
-                       {.least = 100ms, .most = std::chrono::days(30)}, options_.snapshot_every);
+                       {.least = 100ms, .most = std::chrono::days(30)}, options.snapshot_every);
     arguments.parsed("--metrics-listen", "HOST:PORT", "serve /metrics there, without credentials",
-                     io::parse_written_address, metrics_);
+                     io::parse_written_address, metrics_address);
   }
   ExitCode run(const Context& context) const override;
 
- private:
-  std::string url_;
-  std::vector<std::string> key_files_;
-  backup::AgentOptions options_;
-  std::optional<io::HostPort> metrics_;
+  std::string url;
+  std::vector<std::string> key_files;
+  backup::AgentOptions options;
+  std::optional<io::HostPort> metrics_address;
 };
 
 ExitCode BackupRunVerb::run(const Context& context) const {
@@ -64,12 +61,13 @@ ExitCode BackupRunVerb::run(const Context& context) const {
   // The agent counts a failure, and tries again by itself.
   constexpr Duration kPatience = 1500ms;
   const SignalQueue signals;
-  auto archive = backup::open_archive(url_, key_files_, context.options.environment, kPatience);
+  auto archive = backup::open_archive(url, key_files, context.options.environment, kPatience);
   if (!archive) return report(Failure{ExitCode::kUsage, archive.error().message}, context);
   if (const auto warning = archive->store->warning(); !warning.empty())
     print_warning(warning, context);
-  backup::AgentState agent{context, options_, *std::move(archive)};
-  const auto metrics = metrics_ ? backup::serve_metrics(*metrics_, agent.meters) : nullptr;
+  backup::AgentState agent{context, options, *std::move(archive)};
+  const auto metrics =
+      metrics_address ? backup::serve_metrics(*metrics_address, agent.meters) : nullptr;
   if (!metrics) return report(Failure{.cause = metrics.error().message}, context);
 
   std::stop_source stop;
@@ -87,31 +85,24 @@ ExitCode BackupRunVerb::run(const Context& context) const {
 }
 
 // The verbs that work on all objects of a backup, and ask no server.
-class BackupReaderVerb : public Verb {
- public:
+struct BackupReaderVerb : Verb {
   void declare(Arguments& arguments) override {
-    flags_.declare_place(arguments, "URL", kBackupUrlHelp).required();
+    flags.declare_place(arguments, "URL", kBackupUrlHelp).required();
   }
   bool asks_servers() const override { return false; }
 
- protected:
-  const backup::SourceFlags& flags() const { return flags_; }
-
- private:
-  backup::SourceFlags flags_;
+  backup::SourceFlags flags;
 };
 
-class BackupListVerb final : public BackupReaderVerb {
- public:
-  VerbHelp help() const override {
-    return {"backup list", "show the times and revisions that can be restored",
-            "anchorctl backup list --from /var/backups/anchor      needs no key"};
-  }
+struct BackupListVerb final : BackupReaderVerb {
+  static constexpr VerbHelp kHelp{
+      "backup list", "show the times and revisions that can be restored",
+      "anchorctl backup list --from /var/backups/anchor      needs no key"};
   ExitCode run(const Context& context) const override;
 };
 
 ExitCode BackupListVerb::run(const Context& context) const {
-  auto source = backup::Source::open(flags(), context);
+  auto source = backup::Source::open(flags, context);
   if (!source) return report(source.error(), context);
   Json spans = Json::array();
   const auto number = [](std::string text) { return Cell{.text = std::move(text), .right = true}; };
@@ -155,22 +146,19 @@ ExitCode BackupListVerb::run(const Context& context) const {
   return ExitCode::kOk;
 }
 
-class BackupVerifyVerb final : public BackupReaderVerb {
- public:
-  VerbHelp help() const override {
-    return {"backup verify", "replay a backup, and compare it with the cluster's own digests",
-            "anchorctl backup verify --from /var/backups/anchor    exits 10 if it is damaged\n"
-            "anchorctl backup verify --max-age 1h ...              also if its agent has stopped"};
-  }
+struct BackupVerifyVerb final : BackupReaderVerb {
+  static constexpr VerbHelp kHelp{
+      "backup verify", "replay a backup, and compare it with the cluster's own digests",
+      "anchorctl backup verify --from /var/backups/anchor    exits 10 if it is damaged\n"
+      "anchorctl backup verify --max-age 1h ...              also if its agent has stopped"};
   void declare(Arguments& arguments) override {
     BackupReaderVerb::declare(arguments);
     arguments.duration("--max-age", "fail if the backup lacks writes that may be older than this",
-                       {.least = 1s, .most = std::chrono::days(36'500)}, max_age_);
+                       {.least = 1s, .most = std::chrono::days(36'500)}, max_age);
   }
   ExitCode run(const Context& context) const override;
 
- private:
-  std::optional<Duration> max_age_;
+  std::optional<Duration> max_age;
 };
 
 // Prints the outcome for one cluster, unless the output is JSON. Returns it as JSON.
@@ -223,14 +211,14 @@ Failure failure_of(const backup::Verification& found) {
 }
 
 ExitCode BackupVerifyVerb::run(const Context& context) const {
-  auto source = backup::Source::open_silently(flags(), context);
+  auto source = backup::Source::open_silently(flags, context);
   if (!source) return report(source.error(), context);
   // The time that the check takes does not count.
   std::vector<backup::Age> ages;
   std::optional<Failure> failed;
   for (const backup::Catalog& catalog : source->catalogs()) {
     ages.push_back(source->age_of(catalog));
-    if (!source->warn_if_older(catalog, max_age_.value_or(backup::Source::kOldAge)) || !max_age_)
+    if (!source->warn_if_older(catalog, max_age.value_or(backup::Source::kOldAge)) || !max_age)
       continue;
     failed = {ExitCode::kLocalFile, "the backup is older than --max-age",
               "check its agent. If that cluster is gone for good, name the others with --cluster"};
@@ -262,49 +250,47 @@ ExitCode BackupVerifyVerb::run(const Context& context) const {
   return failed ? report(*failed, context) : ExitCode::kOk;
 }
 
-class BackupRestoreVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"backup restore", "write the data directory of a new cluster from a backup",
-            "anchorctl backup restore --from /var/backups/anchor --dir data --id node1 "
-            "--advertise db1:9001\n"
-            "anchorctl backup restore --at 'yesterday 14:30' ...   the data at that local time"};
-  }
+struct BackupRestoreVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "backup restore", "write the data directory of a new cluster from a backup",
+      "anchorctl backup restore --from /var/backups/anchor --dir data --id node1 "
+      "--advertise db1:9001\n"
+      "anchorctl backup restore --at 'yesterday 14:30' ...   the data at that local time"};
   void declare(Arguments& arguments) override {
-    source_.declare(arguments, "URL", kBackupUrlHelp).required();
+    source_flags.declare(arguments, "URL", kBackupUrlHelp).required();
     arguments.number("--revision", "restore this revision (default: the newest)", {.low = 1},
-                     point_.revision);
+                     point.revision);
     arguments
         .parsed("--at", "TIME",
                 "restore the data as it was at this time, such as '2026-03-01 14:30' or '10m ago'",
-                backup::parse_time_point, point_)
+                backup::parse_time_point, point)
         .excludes("--revision");
     arguments
-        .text("--dir", "DIR", "the new data directory; must be empty or absent", cluster_.directory)
+        .text("--dir", "DIR", "the new data directory; must be empty or absent",
+              new_cluster.directory)
         .required();
-    cluster_.declare_member(arguments);
-    cluster_.declare_revision_gap(arguments);
+    new_cluster.declare_member(arguments);
+    new_cluster.declare_revision_gap(arguments);
     arguments.flag("--without-access-control",
                    "accept a point without access control, which was or may have been on later",
-                   accepts_open_);
+                   accepts_open);
   }
-  Result<void> check(const GlobalOptions&) const override { return cluster_.check(); }
+  Result<void> check(const GlobalOptions&) const override { return new_cluster.check(); }
   bool asks_servers() const override { return false; }
   ExitCode run(const Context& context) const override;
 
- private:
-  backup::SourceFlags source_;
-  backup::Point point_;
-  bool accepts_open_ = false;
-  NewCluster cluster_;
+  backup::SourceFlags source_flags;
+  backup::Point point;
+  bool accepts_open = false;
+  NewCluster new_cluster;
 };
 
 ExitCode BackupRestoreVerb::run(const Context& context) const {
-  if (const auto vacant = check_vacant(cluster_.directory); !vacant)
+  if (const auto vacant = check_vacant(new_cluster.directory); !vacant)
     return report(vacant.error(), context);
-  const auto source = backup::Source::open(source_, context, point_);
+  const auto source = backup::Source::open(source_flags, context, point);
   if (!source) return report(source.error(), context);
-  auto replay = source->replay_to(point_);
+  auto replay = source->replay_to(point);
   if (!replay) return report(replay.error(), context);
   const std::uint64_t revision = replay->store().revision().value();
   const raft::ClusterId cluster_id = replay->cluster_id();
@@ -314,16 +300,16 @@ ExitCode BackupRestoreVerb::run(const Context& context) const {
   const auto catalog =
       std::ranges::find(source->catalogs(), cluster_id, &backup::Catalog::cluster_id);
   description["backup_age_seconds"] = source->age_of(*catalog).age / 1s;
-  const backup::RestoredAccess access = access_of(*replay, *catalog, point_);
+  const backup::RestoredAccess access = access_of(*replay, *catalog, point);
   // Clients may have seen any revision of any cluster in the backup as a fencing token.
-  NewCluster cluster = cluster_;
+  NewCluster cluster = new_cluster;
   cluster.revision_gap += std::max(source->highest_revision(), revision) - revision;
   const Predecessor old{cluster_id, replay->meta().configuration};
   // The memory may not hold both the restored state and the backup's last one.
   Result<bool> drops = false;
   const auto approve = [&]() -> std::expected<void, Failure> {
     drops = backup::drops_access_control(access, *source, cluster_id);
-    if (accepts_open_ || !drops.value_or(true)) return {};
+    if (accepts_open || !drops.value_or(true)) return {};
     return std::unexpected(backup::open_cluster_refusal(revision, drops));
   };
   const auto written = cluster.write(std::move(*replay).take_store(), old, approve);
@@ -334,17 +320,15 @@ ExitCode BackupRestoreVerb::run(const Context& context) const {
   return ExitCode::kOk;
 }
 
-class BackupPruneVerb final : public BackupReaderVerb {
- public:
-  VerbHelp help() const override {
-    return {"backup prune", "delete what has expired, for an agent that may not delete",
-            "anchorctl backup prune --from s3://bucket/anchor      needs no key"};
-  }
+struct BackupPruneVerb final : BackupReaderVerb {
+  static constexpr VerbHelp kHelp{
+      "backup prune", "delete what has expired, for an agent that may not delete",
+      "anchorctl backup prune --from s3://bucket/anchor      needs no key"};
   ExitCode run(const Context& context) const override;
 };
 
 ExitCode BackupPruneVerb::run(const Context& context) const {
-  const auto source = backup::Source::open(flags(), context);
+  const auto source = backup::Source::open(flags, context);
   if (!source) return report(source.error(), context);
   std::uint64_t count = 0;
   std::string baseless;
@@ -382,24 +366,22 @@ Failure retirement_failure(Failure failed) {
   return failed;
 }
 
-class BackupRetireVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"backup retire", "make the cluster forget a backup, which ends its alert",
-            "anchorctl backup retire                    if the cluster knows only one\n"
-            "anchorctl backup retire s3://bucket/old    deletes nothing in the bucket"};
-  }
+struct BackupRetireVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "backup retire", "make the cluster forget a backup, which ends its alert",
+      "anchorctl backup retire                    if the cluster knows only one\n"
+      "anchorctl backup retire s3://bucket/old    deletes nothing in the bucket"};
   void declare(Arguments& arguments) override {
     arguments.text("target", "TARGET", "the backup, as 'anchorctl cluster health' shows it",
-                   target_);
+                   target);
   }
   Result<void> check(const GlobalOptions& /*options*/) const override {
-    if (target_ == "") return failure("the target is empty");
+    if (target == "") return failure("the target is empty");
     return {};
   }
   ExitCode run(const Context& context) const override {
     Target path("/backup/report");
-    if (target_) path.add("target", *target_);
+    if (target) path.add("target", *target);
     const auto retired = ask_json(
         context.client,
         {.method = io::HttpMethod::kDelete, .target = path.text(), .harmless_twice = true});
@@ -413,8 +395,7 @@ class BackupRetireVerb final : public Verb {
     return ExitCode::kOk;
   }
 
- private:
-  std::optional<std::string> target_;
+  std::optional<std::string> target;
 };
 
 }  // namespace

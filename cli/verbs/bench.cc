@@ -149,24 +149,21 @@ Result<std::uint32_t> parse_share(std::string_view text) {
   return failure("'" + std::string(text) + "' is not a number from 0 to 1");
 }
 
-class BenchVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"bench", "measure the throughput and latency of requests",
-            "anchorctl bench put --clients 64 --duration 5s\n"
-            "anchorctl bench mixed --ratio 0.9 -o json  90% reads, 10% writes"};
-  }
+struct BenchVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "bench", "measure the throughput and latency of requests",
+      "anchorctl bench put --clients 64 --duration 5s\n"
+      "anchorctl bench mixed --ratio 0.9 -o json  90% reads, 10% writes"};
   void declare(Arguments& arguments) override;
   Result<void> check(const GlobalOptions& options) const override;
   ExitCode run(const Context& context) const override;
 
- private:
   BenchPlan plan() const;
 
-  std::string mode_;
-  BenchPlan plan_{};
-  std::optional<std::uint64_t> connections_;
-  std::optional<std::uint32_t> read_ppm_;
+  std::string mode;
+  BenchPlan given_plan{};
+  std::optional<std::uint64_t> connections;
+  std::optional<std::uint32_t> read_ppm;
 };
 
 void BenchVerb::declare(Arguments& arguments) {
@@ -174,51 +171,50 @@ void BenchVerb::declare(Arguments& arguments) {
   constexpr std::uint64_t kMaxValueBytes = 1 << 20;
   arguments
       .choice("mode", "put|get|mixed|txn|list|grant|keepalive",
-              "the requests to send; txn compares one key and puts two, list reads 1000 keys",
-              mode_)
+              "the requests to send; txn compares one key and puts two, list reads 1000 keys", mode)
       .required();
   arguments.number("--clients", "maximum requests in flight (default 64)", {1, kMaxClients},
-                   plan_.clients);
+                   given_plan.clients);
   arguments.number("--connections",
                    "number of connections; if fewer than --clients, requests are pipelined "
                    "(default: one per client)",
-                   {1, kMaxClients}, connections_);
+                   {1, kMaxClients}, connections);
   arguments.number("--rate",
                    "requests per second, sent at fixed times with up to --clients in flight "
                    "(default: each client sends its next request when it has an answer)",
-                   {1, 10'000'000}, plan_.rate);
+                   {1, 10'000'000}, given_plan.rate);
   arguments.number("--value-bytes", "size of each value in bytes (default 256)",
-                   {0, kMaxValueBytes}, plan_.value_bytes);
+                   {0, kMaxValueBytes}, given_plan.value_bytes);
   arguments.number("--keys", "number of keys, chosen uniformly at random (default 10000)",
-                   {1, 1'000'000'000}, plan_.keys);
+                   {1, 1'000'000'000}, given_plan.keys);
   arguments.duration("--duration", "how long to measure (default 10s)", {.least = 1ms},
-                     plan_.duration);
+                     given_plan.duration);
   arguments.duration("--warmup", "how long to send requests before measuring (default 2s)", {},
-                     plan_.warmup);
+                     given_plan.warmup);
   arguments.add("--ratio", "SHARE", "mixed: share of reads, from 0 to 1 (default 0.5)",
                 [this](const std::string& text) -> Result<void> {
                   const auto share = parse_share(text);
                   if (!share) return std::unexpected(share.error());
-                  read_ppm_ = *share;
+                  read_ppm = *share;
                   return {};
                 });
-  arguments.consistency(plan_.consistency);
+  arguments.consistency(given_plan.consistency);
 }
 
 Result<void> BenchVerb::check(const GlobalOptions& options) const {
   if (options.format == OutputFormat::kRaw) {
     return failure("bench does not support -o raw");
   }
-  if (read_ppm_ && mode_ != "mixed") return failure("--ratio requires the mode mixed");
-  if (connections_ > plan_.clients) return failure("--connections is greater than --clients");
+  if (read_ppm && mode != "mixed") return failure("--ratio requires the mode mixed");
+  if (connections > given_plan.clients) return failure("--connections is greater than --clients");
   return {};
 }
 
 BenchPlan BenchVerb::plan() const {
-  BenchPlan plan = plan_;
-  plan.mode = std::ranges::find(BenchPlan::kModes, mode_, &BenchPlan::NamedMode::name)->mode;
-  plan.connections = connections_.value_or(plan.clients);
-  plan.read_ppm = read_ppm_.value_or(plan.read_ppm);
+  BenchPlan plan = given_plan;
+  plan.mode = std::ranges::find(BenchPlan::kModes, mode, &BenchPlan::NamedMode::name)->mode;
+  plan.connections = connections.value_or(plan.clients);
+  plan.read_ppm = read_ppm.value_or(plan.read_ppm);
   return plan;
 }
 

@@ -63,53 +63,50 @@ Result<void> check_issued(const io::CertificateRequest& request, io::CertifiedKe
 }
 
 // Creates a key and its certificate.
-class CertVerb : public Verb {
- public:
-  explicit CertVerb(CertificateKind kind) : request_{.kind = kind}, days_(is_ca() ? 3653 : 365) {}
+struct CertVerb : Verb {
+  explicit CertVerb(CertificateKind kind) : subject{.kind = kind}, days(is_ca() ? 3653 : 365) {}
 
   void declare(Arguments& arguments) override {
     arguments.text("--dir", "DIR", "the directory of the CA and of the new files (default .)",
-                   directory_);
+                   directory);
     arguments
         .number("--days",
                 is_ca() ? "days until the certificate expires (default 3653: ten years)"
                         : "days until the certificate expires (default 365)",
-                {1, 36'525}, days_)
-        .sets(asks_days_);
-    arguments.flag("--force", "replace existing files", force_);
+                {1, 36'525}, days)
+        .sets(asks_days);
+    arguments.flag("--force", "replace existing files", force);
   }
   Result<void> check(const GlobalOptions&) const override {
-    if (directory_.empty()) return failure("--dir is empty");
-    if (auto plain = io::check_no_tilde(directory_); !plain) return plain;
-    if (lower_case(request_.name) == "ca") return failure("the name 'ca' is reserved for the CA");
+    if (directory.empty()) return failure("--dir is empty");
+    if (auto plain = io::check_no_tilde(directory); !plain) return plain;
+    if (lower_case(subject.name) == "ca") return failure("the name 'ca' is reserved for the CA");
     return {};
   }
   bool asks_servers() const override { return false; }
   ExitCode run(const Context& context) const override;
 
- protected:
-  io::CertificateRequest request_;
+  io::CertificateRequest subject;
 
- private:
-  bool is_ca() const { return request_.kind == CertificateKind::kAuthority; }
+  bool is_ca() const { return subject.kind == CertificateKind::kAuthority; }
   std::string path_of(const std::string& file) const {
-    return directory_ == "." ? file : (std::filesystem::path(directory_) / file).string();
+    return directory == "." ? file : (std::filesystem::path(directory) / file).string();
   }
   std::string new_file(const char* extension) const {
-    return path_of((is_ca() ? "ca" : request_.name) + extension);
+    return path_of((is_ca() ? "ca" : subject.name) + extension);
   }
   std::expected<io::CertifiedKey, Failure> issue() const;
   Result<void> save(const io::CertifiedKey& issued) const;
 
-  std::string directory_ = ".";
-  std::uint64_t days_;
-  bool asks_days_ = false;
-  bool force_ = false;
+  std::string directory = ".";
+  std::uint64_t days;
+  bool asks_days = false;
+  bool force = false;
 };
 
 std::expected<io::CertifiedKey, Failure> CertVerb::issue() const {
-  io::CertificateRequest request = request_;
-  request.lifetime = std::chrono::days(days_);
+  io::CertificateRequest request = subject;
+  request.lifetime = std::chrono::days(days);
   io::CertifiedKey authority;
   if (is_ca()) {
     // While a CA is replaced, the old and the new one are in one file, and are found by name.
@@ -138,29 +135,29 @@ std::expected<io::CertifiedKey, Failure> CertVerb::issue() const {
 
 Result<void> CertVerb::save(const io::CertifiedKey& issued) const {
   std::error_code error;
-  std::filesystem::create_directories(directory_, error);
-  if (error) return failure("cannot create " + directory_ + ": " + error.message());
+  std::filesystem::create_directories(directory, error);
+  if (error) return failure("cannot create " + directory + ": " + error.message());
   const SignalQueue deferred;  // Ctrl-C must not leave a new key beside an old certificate
   io::StagedFile key = TRY(stage_pem(new_file(".key"), issued.key.text, io::kOwnerOnly));
   io::StagedFile certificate = TRY(stage_pem(new_file(".crt"), issued.certificate.text, 0644));
-  TRY(force_ ? key.replace() : key.place_if_absent());
-  TRY(force_ ? certificate.replace() : certificate.place_if_absent());
-  return io::sync_directory(directory_);
+  TRY(force ? key.replace() : key.place_if_absent());
+  TRY(force ? certificate.replace() : certificate.place_if_absent());
+  return io::sync_directory(directory);
 }
 
 ExitCode CertVerb::run(const Context& context) const {
   for (const std::string& path : {new_file(".crt"), new_file(".key")}) {
-    if (struct stat status{}; force_ || ::lstat(path.c_str(), &status) != 0) continue;
+    if (struct stat status{}; force || ::lstat(path.c_str(), &status) != 0) continue;
     return report({ExitCode::kLocalFile, path + " already exists; nothing was written",
                    is_ca() ? "use --dir for another CA; --force destroys the key of this one"
                            : "--force replaces the certificate and its key"},
                   context);
   }
-  const auto wanted = std::chrono::system_clock::now() + std::chrono::days(days_ - 1);
+  const auto wanted = std::chrono::system_clock::now() + std::chrono::days(days - 1);
   const auto issued = issue();
   if (!issued) return report(issued.error(), context);
   const auto expires = io::certificates_in(issued->certificate)->front().expires;
-  if (expires < wanted && asks_days_) {
+  if (expires < wanted && asks_days) {
     return report({ExitCode::kFailed,
                    "the CA expires at " + monitor::time_text(expires) +
                        ", before the end of --days; nothing was written",
@@ -180,24 +177,20 @@ ExitCode CertVerb::run(const Context& context) const {
   return ExitCode::kOk;
 }
 
-class CertCaVerb final : public CertVerb {
- public:
+struct CertCaVerb final : CertVerb {
   CertCaVerb() : CertVerb(CertificateKind::kAuthority) {}
-  VerbHelp help() const override {
-    return {"cert ca", "create a certificate authority (CA)",
-            "anchorctl cert ca                          writes ca.crt and ca.key"};
-  }
+  static constexpr VerbHelp kHelp{
+      "cert ca", "create a certificate authority (CA)",
+      "anchorctl cert ca                          writes ca.crt and ca.key"};
 };
 
-class CertServerVerb final : public CertVerb {
- public:
+struct CertServerVerb final : CertVerb {
   CertServerVerb() : CertVerb(CertificateKind::kServer) {}
-  VerbHelp help() const override {
-    return {"cert server", "create a server's certificate, signed by the CA",
-            "anchorctl cert server node1 --host db1,10.0.0.1    writes node1.crt and node1.key"};
-  }
+  static constexpr VerbHelp kHelp{
+      "cert server", "create a server's certificate, signed by the CA",
+      "anchorctl cert server node1 --host db1,10.0.0.1    writes node1.crt and node1.key"};
   void declare(Arguments& arguments) override {
-    arguments.text("id", "ID", "the id of the server", request_.name).required();
+    arguments.text("id", "ID", "the id of the server", subject.name).required();
     arguments
         .list("--host", "HOST,...", "all names and addresses under which the server is reached",
               [this](const std::string& host) { return add_host(host); })
@@ -205,12 +198,11 @@ class CertServerVerb final : public CertVerb {
     CertVerb::declare(arguments);
   }
   Result<void> check(const GlobalOptions& options) const override {
-    if (auto valid = io::check_server_id(request_.name); !valid) return valid;
-    if (request_.hosts.empty()) return failure("--host is empty");
+    if (auto valid = io::check_server_id(subject.name); !valid) return valid;
+    if (subject.hosts.empty()) return failure("--host is empty");
     return CertVerb::check(options);
   }
 
- private:
   Result<void> add_host(const std::string& text) {
     const std::string any = text.starts_with("*.") ? "*." : "";
     const auto address = io::parse_written_host(text.substr(any.size()));
@@ -218,20 +210,18 @@ class CertServerVerb final : public CertVerb {
     if (io::is_wildcard(address->host)) {
       return failure(in_quotes(text) + " is an address to listen on; name those that clients use");
     }
-    request_.hosts.push_back(any + address->host);
+    subject.hosts.push_back(any + address->host);
     return {};
   }
 };
 
-class CertClientVerb final : public CertVerb {
- public:
+struct CertClientVerb final : CertVerb {
   CertClientVerb() : CertVerb(CertificateKind::kClient) {}
-  VerbHelp help() const override {
-    return {"cert client", "create a user's certificate, signed by the CA",
-            "anchorctl cert client deploy               writes deploy.crt and deploy.key"};
-  }
+  static constexpr VerbHelp kHelp{
+      "cert client", "create a user's certificate, signed by the CA",
+      "anchorctl cert client deploy               writes deploy.crt and deploy.key"};
   void declare(Arguments& arguments) override {
-    arguments.user_name("USER", "the user's name", request_.name);
+    arguments.user_name("USER", "the user's name", subject.name);
     CertVerb::declare(arguments);
   }
 };

@@ -232,13 +232,11 @@ monitor::Cluster judged_cluster(const std::vector<NodeView>& views) {
   return cluster;
 }
 
-class StatusVerb : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"status", "show the state of each node of the cluster",
-            "anchorctl status                           exits 9 unless all are ready\n"
-            "anchorctl status -o json"};
-  }
+struct StatusVerb : Verb {
+  static constexpr VerbHelp kHelp{
+      "status", "show the state of each node of the cluster",
+      "anchorctl status                           exits 9 unless all are ready\n"
+      "anchorctl status -o json"};
   ExitCode run(const Context& context) const override;
 };
 
@@ -264,11 +262,9 @@ ExitCode StatusVerb::run(const Context& context) const {
   return exit_code_of(views, context);
 }
 
-class ClusterStatusVerb final : public StatusVerb {
- public:
-  VerbHelp help() const override {
-    return {"cluster status", "the same as status", "anchorctl cluster status"};
-  }
+struct ClusterStatusVerb final : StatusVerb {
+  static constexpr VerbHelp kHelp{"cluster status", "the same as status",
+                                  "anchorctl cluster status"};
 };
 
 Color color_of(monitor::Tone tone) {
@@ -343,12 +339,10 @@ void print_plain_connections(const std::vector<NodeView>& views, const Context& 
   }
 }
 
-class HealthVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"cluster health", "check the health of the cluster, and print what to do first",
-            "anchorctl cluster health                   exits 9 unless every server is ready"};
-  }
+struct HealthVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "cluster health", "check the health of the cluster, and print what to do first",
+      "anchorctl cluster health                   exits 9 unless every server is ready"};
   ExitCode run(const Context& context) const override {
     const std::vector<NodeView> views = view_cluster(context);
     const monitor::Cluster cluster = judged_cluster(views);
@@ -394,23 +388,20 @@ struct Comparable {
   std::vector<NodeView> others;
 };
 
-class DigestVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"cluster digest", "compare the digests of the nodes' data",
-            "anchorctl cluster digest                   exits 9 if they differ"};
-  }
+struct DigestVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "cluster digest", "compare the digests of the nodes' data",
+      "anchorctl cluster digest                   exits 9 if they differ"};
   void declare(Arguments& arguments) override {
-    partial_.declare(arguments, "exit with 0 although some members were not compared");
+    partial.declare(arguments, "exit with 0 although some members were not compared");
   }
   ExitCode run(const Context& context) const override;
 
- private:
   // Digests are comparable only at the same applied index. During many writes it may take several
   // attempts until all nodes report the same one.
   static std::expected<Comparable, Failure> common(const Context& context);
 
-  Allowance partial_ = Allowance::partial();
+  Allowance partial = Allowance::partial();
 };
 
 bool has_data_of_member(const NodeView& view) {
@@ -470,7 +461,7 @@ ExitCode DigestVerb::run(const Context& context) const {
     }
     print_table(rows, context);
   }
-  if (same) return exit_code_for(lack, partial_, context);
+  if (same) return exit_code_for(lack, partial, context);
   if (!lack.empty()) print_note(lack, context);
   return report({ExitCode::kUnhealthy, "the data of the nodes differs",
                  "see 'When states differ' in docs/operate/emergencies.md"},

@@ -237,7 +237,7 @@ CLI::App& CommandLine::parent_of(std::string_view& name, const char* title) {
 }
 
 void CommandLine::declare(std::unique_ptr<Verb> verb, const char* title) {
-  const VerbHelp help = verb->help();
+  const VerbHelp help = verb->help;
   std::string_view name = help.name;
   CLI::App& parent = parent_of(name, title);
   CLI::App* const app = parent.add_subcommand(std::string(name), help.summary);

@@ -375,42 +375,39 @@ std::vector<Candidate> names_in_cluster(const UnfinishedLine& line,
   return names.access_names("roles", value.begun.substr(0, value.begun.rfind(',') + 1));
 }
 
-class CompletionVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"completion", "print a script that completes anchorctl's command line in a shell",
-            "source <(anchorctl completion bash)        in ~/.bashrc\n"
-            "source <(anchorctl completion zsh)         in ~/.zshrc, after compinit\n"
-            "anchorctl completion fish | source         in ~/.config/fish/config.fish"};
-  }
+struct CompletionVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "completion", "print a script that completes anchorctl's command line in a shell",
+      "source <(anchorctl completion bash)        in ~/.bashrc\n"
+      "source <(anchorctl completion zsh)         in ~/.zshrc, after compinit\n"
+      "anchorctl completion fish | source         in ~/.config/fish/config.fish"};
   void declare(Arguments& arguments) override {
-    arguments.choice("shell", "bash|zsh|fish", "the shell", shell_).required();
+    arguments.choice("shell", "bash|zsh|fish", "the shell", shell).required();
     arguments.words("words", "-- WORDS",
-                    "used by that script: print the candidates for the last word", words_);
+                    "used by that script: print the candidates for the last word", words);
   }
   bool asks_servers() const override { return false; }
   ExitCode run(const Context& context) const override {
-    if (words_.empty()) {
-      context.console.out << completion_script(shell_);
+    if (words.empty()) {
+      context.console.out << completion_script(shell);
     } else {
       complete(context);
     }
     return ExitCode::kOk;
   }
 
- private:
   void complete(const Context& context) const;
 
-  std::string shell_;
-  std::vector<std::string> words_;
+  std::string shell;
+  std::vector<std::string> words;
 };
 
 void CompletionVerb::complete(const Context& context) const {
   const Environment nothing;
   const CommandLine known(nothing);
-  const UnfinishedLine line(known, words_);
-  const auto print = [&](const std::string& word, const std::string& help) {
-    context.console.out << word << "\t" << help << "\n";
+  const UnfinishedLine line(known, words);
+  const auto print = [&](const std::string& word, const std::string& summary) {
+    context.console.out << word << "\t" << summary << "\n";
   };
   for (const Candidate& candidate : line.words()) print(candidate.word, candidate.help);
   const auto value = line.value();

@@ -120,49 +120,46 @@ ExitCode print_compression(const Json& state, const Context& context) {
   return ExitCode::kOk;
 }
 
-class CompressionVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"compression", "show what compression saves, exclude keys, or replace dictionaries",
-            "anchorctl compression\n"
-            "anchorctl compression --exclude vault/     keeps these values plain\n"
-            "anchorctl compression --retire             replaces all dictionaries\n"
-            "anchorctl settings compression=0           switches compression off"};
-  }
+struct CompressionVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "compression", "show what compression saves, exclude keys, or replace dictionaries",
+      "anchorctl compression\n"
+      "anchorctl compression --exclude vault/     keeps these values plain\n"
+      "anchorctl compression --retire             replaces all dictionaries\n"
+      "anchorctl settings compression=0           switches compression off"};
   void declare(Arguments& arguments) override {
     arguments.text("--exclude", "PREFIX",
                    "keep the values of these keys plain and out of dictionaries; retires all "
                    "dictionaries",
-                   exclude_);
-    arguments.text("--include", "PREFIX", "remove this prefix from the excluded ones", include_);
-    arguments.flag("--retire", "retire all dictionaries, and train a new one", retire_);
+                   exclude);
+    arguments.text("--include", "PREFIX", "remove this prefix from the excluded ones", include);
+    arguments.flag("--retire", "retire all dictionaries, and train a new one", retire);
   }
   Result<void> check(const GlobalOptions& /*options*/) const override {
-    if (exclude_ == "") {
+    if (exclude == "") {
       return failure(
           "--exclude needs a prefix; 'anchorctl settings compression=0' excludes all keys");
     }
-    if (exclude_ && exclude_ == include_) return failure("--exclude and --include name one prefix");
+    if (exclude && exclude == include) return failure("--exclude and --include name one prefix");
     return {};
   }
   ExitCode run(const Context& context) const override {
     auto state = ask_for_compression(context);
-    if (state && (exclude_ || include_ || retire_)) state = change(*state, context);
+    if (state && (exclude || include || retire)) state = change(*state, context);
     if (!state) return report(state.error(), context);
     if (context.options.format != OutputFormat::kJson) return print_compression(*state, context);
     print_json(*state, context);
     return ExitCode::kOk;
   }
 
- private:
   // Returns the state after the change.
   std::expected<Json, Failure> change(const Json& before, const Context& context) const {
     std::expected<Json, Failure> done;
-    if (exclude_ || include_) {
+    if (exclude || include) {
       done = changes_single_prefixes(before) ? change_excluded(before, context)
                                              : change_excluded_under_lock(context);
     }
-    if (done && retire_) {
+    if (done && retire) {
       done = ask_json(context.client, {.method = io::HttpMethod::kPost,
                                        .target = "/compression/retire",
                                        .harmless_twice = true});
@@ -202,26 +199,26 @@ class CompressionVerb final : public Verb {
     }
     auto prefixes = excluded_in(before);
     if (!prefixes) return std::unexpected(prefixes.error());
-    if (include_ && std::erase(*prefixes, *include_) == 0) {
+    if (include && std::erase(*prefixes, *include) == 0) {
       return std::unexpected(Failure{ExitCode::kNotFound,
-                                     "'" + printable(*include_) + "' is not an excluded prefix",
+                                     "'" + printable(*include) + "' is not an excluded prefix",
                                      "'anchorctl compression' lists them"});
     }
     // Like a change of rights, a delayed repetition of either request could undo a later change.
     if (changes_single_prefixes(before)) {
       Json fields = Json::object();
-      if (exclude_) fields["add"] = prefix_list({*exclude_});
-      if (include_) fields["remove"] = prefix_list({*include_});
+      if (exclude) fields["add"] = prefix_list({*exclude});
+      if (include) fields["remove"] = prefix_list({*include});
       return change_access(io::HttpMethod::kPost, "/compression/excluded", fields, context);
     }
-    if (exclude_ && std::ranges::count(*prefixes, *exclude_) == 0) prefixes->push_back(*exclude_);
+    if (exclude && std::ranges::count(*prefixes, *exclude) == 0) prefixes->push_back(*exclude);
     return change_access(io::HttpMethod::kPut, "/compression/excluded",
                          {{"excluded", prefix_list(*prefixes)}}, context);
   }
 
-  std::optional<std::string> exclude_;
-  std::optional<std::string> include_;
-  bool retire_ = false;
+  std::optional<std::string> exclude;
+  std::optional<std::string> include;
+  bool retire = false;
 };
 
 }  // namespace

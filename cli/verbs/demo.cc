@@ -337,21 +337,18 @@ class DemoReport {
   const bool json_;
 };
 
-class DemoVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"demo", "run a temporary cluster on this machine, and print commands to try",
-            "anchorctl demo                             until Ctrl-C, which removes the data\n"
-            "anchorctl demo --nodes 5"};
-  }
+struct DemoVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "demo", "run a temporary cluster on this machine, and print commands to try",
+      "anchorctl demo                             until Ctrl-C, which removes the data\n"
+      "anchorctl demo --nodes 5"};
   void declare(Arguments& arguments) override {
-    arguments.number("--nodes", "number of servers (default 3)", {.low = 1, .high = 9}, size_);
+    arguments.number("--nodes", "number of servers (default 3)", {.low = 1, .high = 9}, size);
   }
   bool asks_servers() const override { return false; }
   ExitCode run(const Context& context) const override;
 
- private:
-  std::uint64_t size_ = 3;
+  std::uint64_t size = 3;
 };
 
 // Waits for a signal, the end of a server, or a short time. Returns whether there was a signal.
@@ -386,7 +383,7 @@ Failure all_ended(const DemoCluster& cluster, const DemoCluster::Server& server)
 
 ExitCode DemoVerb::run(const Context& context) const {
   const SignalQueue signals;
-  auto cluster = DemoCluster::start(size_);
+  auto cluster = DemoCluster::start(size);
   if (!cluster) {
     return report({ExitCode::kLocalFile, cluster.error().message,
                    "keep build/anchor and build/anchorctl in the same directory"},

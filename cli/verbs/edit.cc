@@ -131,20 +131,17 @@ std::expected<void, Failure> run_editor(const Draft& draft, const Environment& e
       Failure{.cause = "the editor ended with exit code " + std::to_string(code)});
 }
 
-class EditVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"edit", "change a key's value in your editor",
-            "anchorctl edit web/nginx.conf              opens $VISUAL or $EDITOR\n"
-            "EDITOR='code --wait' anchorctl edit shop/prices.json"};
-  }
+struct EditVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "edit", "change a key's value in your editor",
+      "anchorctl edit web/nginx.conf              opens $VISUAL or $EDITOR\n"
+      "EDITOR='code --wait' anchorctl edit shop/prices.json"};
   void declare(Arguments& arguments) override {
-    arguments.key(key_);
-    arguments.flag("-y,--yes", "write even an empty value, or broken JSON, without asking", yes_);
+    arguments.key(key);
+    arguments.flag("-y,--yes", "write even an empty value, or broken JSON, without asking", yes);
   }
   ExitCode run(const Context& context) const override;
 
- private:
   using Found = std::optional<undo::Version>;
 
   std::expected<Found, Failure> read_key(Client& client) const;
@@ -157,12 +154,12 @@ class EditVerb final : public Verb {
   ExitCode keep(const Draft& draft, const Found& original, Failure failure,
                 const Context& context) const;
 
-  std::string key_;
-  bool yes_ = false;
+  std::string key;
+  bool yes = false;
 };
 
 std::expected<EditVerb::Found, Failure> EditVerb::read_key(Client& client) const {
-  const auto keys = undo::keys_in_cluster(client, {key_, undo::Reach::kKey}, std::nullopt);
+  const auto keys = undo::keys_in_cluster(client, {key, undo::Reach::kKey}, std::nullopt);
   if (!keys) return std::unexpected(keys.error());
   return keys->next();
 }
@@ -173,7 +170,7 @@ std::expected<std::string, Failure> EditVerb::edit(const Draft& draft, const std
     if (const auto ran = run_editor(draft, context.options.environment); !ran)
       return std::unexpected(ran.error());
     auto text = draft.read(context.console);
-    if (!text || yes_ || *text == original) return text;
+    if (!text || yes || *text == original) return text;
     const auto broken = is_json_document(original) ? json_problem(*text) : std::nullopt;
     const bool is_empty = is_empty_text(*text);
     if (!broken && !is_empty) return text;
@@ -194,7 +191,7 @@ std::expected<std::uint64_t, Failure> EditVerb::write(const Found& original,
   WriteOptions options{.if_absent = !original, .large = text.size() > kv::kValueBytes};
   if (original) options.if_revision = original->revision;
   const auto reply =
-      put_with_same_lease(context.client, key_, text, options, original ? original->lease : 0);
+      put_with_same_lease(context.client, key, text, options, original ? original->lease : 0);
   if (!reply) return std::unexpected(reply.error());
   const std::uint64_t lease = number_header(*reply, "Anchor-Lease").value_or(0);
   if (original && lease != original->lease)
@@ -226,7 +223,7 @@ ExitCode EditVerb::keep(const Draft& draft, const Found& original, Failure failu
       (present && present->lease != 0 ? " --keep-lease" : "") +
       (text && text->size() > kv::kValueBytes ? " --large" : "");
   failure.hint += std::string(failure.hint.empty() ? "" : "; ") +
-                  "to write it: " + printed_command(context.options, "put", key_, flags);
+                  "to write it: " + printed_command(context.options, "put", key, flags);
   return report(failure, context);
 }
 
@@ -241,9 +238,9 @@ ExitCode EditVerb::run(const Context& context) const {
                    .hint = "use 'anchorctl get KEY -o raw' and 'anchorctl put KEY --file FILE'"},
                   context);
   }
-  const auto draft = Draft::create(key_, value, context.options.environment);
+  const auto draft = Draft::create(key, value, context.options.environment);
   if (!draft) return report(unwritable(draft.error()), context);
-  if (!*original) print_note("the key " + in_quotes(key_) + " does not exist yet", context);
+  if (!*original) print_note("the key " + in_quotes(key) + " does not exist yet", context);
   const auto text = edit(*draft, value, context);
   if ((text ? text : draft->read(context.console)) == value) {
     draft->discard();

@@ -62,34 +62,31 @@ Result<std::uint64_t> parse_events_since(const std::string& text) {
   return backup::parse_typed_time(text, now_ms);
 }
 
-class EventsVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"events", "show the logs of the servers, merged by time",
-            "anchorctl events --endpoints db1:10001,db2:10001,db3:10001\n"
-            "anchorctl events --since 12h               reads the servers' records\n"
-            "anchorctl events -f                        continues with new lines, until Ctrl-C\n"
-            "anchorctl events -o json | jq 'select(.level != \"info\")'"};
-  }
+struct EventsVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "events", "show the logs of the servers, merged by time",
+      "anchorctl events --endpoints db1:10001,db2:10001,db3:10001\n"
+      "anchorctl events --since 12h               reads the servers' records\n"
+      "anchorctl events -f                        continues with new lines, until Ctrl-C\n"
+      "anchorctl events -o json | jq 'select(.level != \"info\")'"};
   void declare(Arguments& arguments) override {
     arguments.flag("-f,--follow", "continue with new lines, also from a server that was down",
-                   follow_);
+                   follow);
     arguments.number("--from",
                      "begin with the event of this id on each server (default: all events)",
-                     {.low = 1}, wish_.from);
+                     {.low = 1}, wish.from);
     arguments
         .parsed("--since", "TIME",
                 "begin at this time, also before a restart: 12h, '2026-03-01 14:30'",
-                parse_events_since, wish_.since_ms)
+                parse_events_since, wish.since_ms)
         .excludes("--from");
-    partial_.declare(arguments, "accept that an endpoint does not answer, or lacks events");
+    allow_partial.declare(arguments, "accept that an endpoint does not answer, or lacks events");
   }
   ExitCode run(const Context& context) const override;
 
- private:
-  bool follow_ = false;
-  EventWish wish_;
-  Allowance partial_ = Allowance::partial();
+  bool follow = false;
+  EventWish wish;
+  Allowance allow_partial = Allowance::partial();
 };
 
 // Forwards the events of one node to the merger until the merger is closed. Reconnects when the
@@ -139,7 +136,7 @@ ExitCode EventsVerb::run(const Context& context) const {
   std::vector<std::future<std::expected<EventList, Failure>>> answers;
   for (const std::string& endpoint : context.options.endpoints) {
     answers.push_back(
-        std::async(std::launch::async, [&] { return list_events(endpoint, wish_, context); }));
+        std::async(std::launch::async, [&] { return list_events(endpoint, wish, context); }));
   }
   std::vector<EventList> lists;
   std::vector<Json> events;
@@ -147,7 +144,7 @@ ExitCode EventsVerb::run(const Context& context) const {
   std::vector<Failure> failures;
   for (auto& answer : answers) {
     auto found = answer.get();
-    next_ids.push_back(found ? found->next_id : wish_.from);
+    next_ids.push_back(found ? found->next_id : wish.from);
     if (!found) {
       failures.push_back(found.error());
       continue;
@@ -171,11 +168,11 @@ ExitCode EventsVerb::run(const Context& context) const {
   for (const Failure& failure : failures) add_lack(failure.cause);
   for (const EventList& list : lists) add_lack(list.gap);
   if (!lack.empty()) {
-    const Allowance partial{partial_.flag, partial_.is_given || follow_};
+    const Allowance partial{allow_partial.flag, allow_partial.is_given || follow};
     if (const auto accepted = partial.accept({ExitCode::kFailed, lack}, context); !accepted)
       return report(accepted.error(), context);
   }
-  if (!follow_) return ExitCode::kOk;
+  if (!follow) return ExitCode::kOk;
 
   EventMerger merger;
   std::vector<std::jthread> threads;
@@ -186,7 +183,7 @@ ExitCode EventsVerb::run(const Context& context) const {
   std::expected<Json, Failure> event;
   while (event && context.console.out) {
     event = merger.next();
-    if (event && wish_.includes(*event)) print_event(*event, context);
+    if (event && wish.includes(*event)) print_event(*event, context);
   }
   merger.close();
   return report(event ? output_failed() : event.error(), context);

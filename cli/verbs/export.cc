@@ -212,64 +212,65 @@ bool is_within(const std::string& path, const std::string& place) {
   return false;
 }
 
-class ExportVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"export", "write keys and values as JSON lines, CSV, files, or for Consul or etcd",
-            "anchorctl export > keys.jsonl              all keys, at one revision\n"
-            "anchorctl export app/ --format dir -o app  a file for each key\n"
-            "anchorctl export --format etcd -o etcd.db  a snapshot that etcd restores\n"
-            "anchorctl export --from anchor.snap --format csv    needs no server"};
-  }
+struct ExportVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "export", "write keys and values as JSON lines, CSV, files, or for Consul or etcd",
+      "anchorctl export > keys.jsonl              all keys, at one revision\n"
+      "anchorctl export app/ --format dir -o app  a file for each key\n"
+      "anchorctl export --format etcd -o etcd.db  a snapshot that etcd restores\n"
+      "anchorctl export --from anchor.snap --format csv    needs no server"};
   void declare(Arguments& arguments) override {
-    arguments.text("prefix", "PREFIX", "export only the keys with this prefix", prefix_);
-    source_.declare(arguments, "FILE|DIR|URL|-",
-                    "read a snapshot file, a stopped server's data directory, or a backup");
+    arguments.text("prefix", "PREFIX", "export only the keys with this prefix", prefix);
+    source_flags.declare(arguments, "FILE|DIR|URL|-",
+                         "read a snapshot file, a stopped server's data directory, or a backup");
     arguments.parsed("--rev", "REV", "export this revision; from a backup, it may be a time",
-                     backup::parse_point, point_);
-    declare_stop_before(arguments, before_).excludes("--rev");
+                     backup::parse_point, point);
+    declare_stop_before(arguments, before).excludes("--rev");
     arguments.choice("--format", "jsonl|csv|dir|consul|etcd",
-                     "the format (default jsonl, or csv for a file *.csv)", format_);
+                     "the format (default jsonl, or csv for a file *.csv)", given_format);
     arguments.flag("--exact", "csv: put no apostrophe before cells that a spreadsheet would run",
-                   exact_);
+                   exact);
     arguments.text("-o,--output", "FILE|DIR|-",
-                   "where to write the keys (default: standard output)", path_);
+                   "where to write the keys (default: standard output)", path);
   }
   Result<void> check(const GlobalOptions&) const override {
-    if (path_.empty()) return failure("-o: the name is empty");
-    if (std::set<std::string>{"json", "jsonl", "csv", "table", "raw"}.contains(path_))
-      return failure("-o of export takes a path; use --format, or -o ./" + path_);
-    if (format_ == "dir" && path_ == "-") return failure("--format dir requires -o DIR");
-    if (format_ == "etcd" && !prefix_.empty())
+    if (path.empty()) return failure("-o: the name is empty");
+    if (std::set<std::string>{"json", "jsonl", "csv", "table", "raw"}.contains(path))
+      return failure("-o of export takes a path; use --format, or -o ./" + path);
+    if (given_format == "dir" && path == "-") return failure("--format dir requires -o DIR");
+    if (given_format == "etcd" && !prefix.empty())
       return failure("--format etcd writes the whole store, and takes no prefix");
-    if (format_ == "etcd" && point_.revision && !reads_backup())
+    if (given_format == "etcd" && point.revision && !reads_backup())
       return failure("--format etcd takes --rev only with a backup");
-    if (before_ && !reads_directory())
+    if (before && !reads_directory())
       return failure("--before requires --from with a server's data directory");
-    if (auto fits = reads_backup() ? Result<void>() : source_.check_without_backup({point_}); !fits)
+    if (auto fits = reads_backup() ? Result<void>() : source_flags.check_without_backup({point});
+        !fits)
       return fits;
-    if (source_.url && path_ != "-" && is_within(path_, *source_.url))
+    if (source_flags.url && path != "-" && is_within(path, *source_flags.url))
       return failure("-o must be outside the source, which is only read");
-    return io::check_no_tilde(path_);
+    return io::check_no_tilde(path);
   }
-  bool asks_servers() const override { return !source_.url; }
+  bool asks_servers() const override { return !source_flags.url; }
   ExitCode run(const Context& context) const override {
-    const Exported done = format_ == "dir"    ? write_files(context)
-                          : format_ == "etcd" ? write_database(context)
-                                              : write_text(context);
+    const Exported done = given_format == "dir"    ? write_files(context)
+                          : given_format == "etcd" ? write_database(context)
+                                                   : write_text(context);
     if (!done) return report(done.error(), context);
-    const Result<void> listed = format_ == "dir" ? list_exported_files(path_) : Result<void>();
+    const Result<void> listed = given_format == "dir" ? list_exported_files(path) : Result<void>();
     return listed ? ExitCode::kOk : report(unwritable(listed.error()), context);
   }
 
- private:
   std::string format() const {
-    return !format_.empty() ? format_ : lower_case(path_).ends_with(".csv") ? "csv" : "jsonl";
+    return !given_format.empty()                ? given_format
+           : lower_case(path).ends_with(".csv") ? "csv"
+                                                : "jsonl";
   }
-  bool reads_backup() const { return source_.url && backup::names_backup(*source_.url); }
+  bool reads_backup() const { return source_flags.url && backup::names_backup(*source_flags.url); }
   bool reads_directory() const {
     std::error_code missing;
-    return source_.url && std::filesystem::is_directory(*source_.url, missing) && !reads_backup();
+    return source_flags.url && std::filesystem::is_directory(*source_flags.url, missing) &&
+           !reads_backup();
   }
   using State = std::optional<storage::Snapshot>;
   // Returns nullopt without --from.
@@ -281,27 +282,27 @@ class ExportVerb final : public Verb {
   Exported write_files(const Context& context) const;
   Exported write_database(const Context& context) const;
 
-  std::string prefix_;
-  backup::SourceFlags source_;
-  backup::Point point_;
-  std::optional<raft::Index> before_;
-  std::string format_;
-  std::string path_ = "-";
-  bool exact_ = false;
+  std::string prefix;
+  backup::SourceFlags source_flags;
+  backup::Point point;
+  std::optional<raft::Index> before;
+  std::string given_format;
+  std::string path = "-";
+  bool exact = false;
 };
 
 std::expected<ExportVerb::State, Failure> ExportVerb::load(const Context& context) const {
-  if (!source_.url) return State();
-  storage::ReplayStop stop{.before = before_};
-  if (point_.revision) stop.revision = kv::Revision(*point_.revision);
+  if (!source_flags.url) return State();
+  storage::ReplayStop stop{.before = before};
+  if (point.revision) stop.revision = kv::Revision(*point.revision);
   if (!reads_backup()) {
-    auto state = load_state(source_, stop, context);
+    auto state = load_state(source_flags, stop, context);
     if (!state) return std::unexpected(state.error());
     return State(*std::move(state));
   }
-  const auto source = backup::Source::open(source_, context, point_);
+  const auto source = backup::Source::open(source_flags, context, point);
   if (!source) return std::unexpected(source.error());
-  auto replay = source->replay_to(point_);
+  auto replay = source->replay_to(point);
   if (!replay) return std::unexpected(replay.error());
   print_note("exporting " + backup::describe_state(*replay), context);
   const storage::SnapshotMeta meta = replay->meta();
@@ -311,7 +312,7 @@ std::expected<ExportVerb::State, Failure> ExportVerb::load(const Context& contex
 Exported ExportVerb::for_each_key(const State& state, const Context& context,
                                   const std::function<Exported(const ExportedKey&)>& write) const {
   ProgressBar bar(context);
-  const bool draws = path_ != "-" || !context.console.out_is_terminal;
+  const bool draws = path != "-" || !context.console.out_is_terminal;
   std::uint64_t count = 0;
   std::uint64_t leased = 0;
   std::uint64_t without_ttl = 0;
@@ -325,19 +326,18 @@ Exported ExportVerb::for_each_key(const State& state, const Context& context,
     if (keeps_leases && item.lease != 0 && item.ttl_ms == 0) {
       bar.erase();
       if (without_ttl++ == 0) {
-        if (auto accepted = source_.partial.accept(unknown_ttl(item.key), context); !accepted)
+        if (auto accepted = source_flags.partial.accept(unknown_ttl(item.key), context); !accepted)
           return accepted;
       }
       item.lease = 0;
     }
     return write(item);
   };
-  Exported done = state ? list_store(state->store, prefix_, point_.revision, take)
-                        : list_cluster({.prefix = prefix_, .read = {.revision = point_.revision}},
-                                       context, take);
+  Exported done =
+      state ? list_store(state->store, prefix, point.revision, take)
+            : list_cluster({.prefix = prefix, .read = {.revision = point.revision}}, context, take);
   bar.erase();
-  if (done && count == 0)
-    print_note("found no keys with the prefix " + in_quotes(prefix_), context);
+  if (done && count == 0) print_note("found no keys with the prefix " + in_quotes(prefix), context);
   if (done && without_ttl > 1)
     print_warning(grouped(without_ttl) + " keys are exported without their leases", context);
   if (done && leased > 0 && !keeps_leases)
@@ -348,14 +348,14 @@ Exported ExportVerb::for_each_key(const State& state, const Context& context,
 }
 
 Exported ExportVerb::write_text(const Context& context) const {
-  auto sink = Sink::open(path_, is_standard_output(path_), context.console);
+  auto sink = Sink::open(path, is_standard_output(path), context.console);
   if (!sink) return std::unexpected(sink.error());
   const auto state = load(context);
   if (!state) return std::unexpected(state.error());
   std::string text;
-  TextKeyWriter writer({format(), exact_}, text);
+  TextKeyWriter writer({format(), exact}, text);
   const auto flush = [&] {
-    if (is_standard_output(path_) && context.console.out_is_terminal) {
+    if (is_standard_output(path) && context.console.out_is_terminal) {
       text = format() == "csv" ? for_terminal(text) : json_for_terminal(text);
     }
     Result<void> written = sink->append(text);
@@ -383,12 +383,12 @@ Exported ExportVerb::write_text(const Context& context) const {
 }
 
 Exported ExportVerb::write_files(const Context& context) const {
-  if (auto vacant = check_vacant(path_); !vacant) return vacant;
+  if (auto vacant = check_vacant(path); !vacant) return vacant;
   // Signals wait while the directory is written, so the source is read first.
   const auto state = load(context);
   if (!state) return std::unexpected(state.error());
   return create_directory_with(
-      path_, [&](const std::string& directory, const CheckSignals& check_signals) {
+      path, [&](const std::string& directory, const CheckSignals& check_signals) {
         return for_each_key(*state, context, [&](const ExportedKey& item) {
           const Result<void> written = write_key_file(directory, item.key, item.value);
           return written ? check_signals() : std::unexpected(unwritable(written.error()));
@@ -397,14 +397,14 @@ Exported ExportVerb::write_files(const Context& context) const {
 }
 
 Exported ExportVerb::write_database(const Context& context) const {
-  if (is_standard_output(path_) && context.console.out_is_terminal)
+  if (is_standard_output(path) && context.console.out_is_terminal)
     return std::unexpected(snapshot_on_terminal("give -o FILE"));
-  auto sink = Sink::open(path_, is_standard_output(path_), context.console);
+  auto sink = Sink::open(path, is_standard_output(path), context.console);
   if (!sink) return std::unexpected(sink.error());
   auto loaded = load(context);
   if (!loaded) return std::unexpected(loaded.error());
   if (State& state = *loaded) return export_for_etcd(*std::move(state), *sink, context);
-  auto state = download_state(source_.stale, context);
+  auto state = download_state(source_flags.stale, context);
   return state ? export_for_etcd(*std::move(state), *sink, context)
                : std::unexpected(state.error());
 }

@@ -58,137 +58,130 @@ void print_change(const undo::HistoryEntry& entry, bool by_lines, const Context&
   if (has_lines) undo::print_changed_lines(values, context);
 }
 
-class HistoryVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {
-        "history", "show the changes of a key, or of all keys with a prefix",
-        "anchorctl history config/port              as far back as the cluster's history\n"
-        "anchorctl history app/ --prefix --from /var/backups/anchor     also when, and by whom\n"
-        "anchorctl history app/ --prefix --from s3://bucket/anchor --rev '14:00..14:30'"};
-  }
+struct HistoryVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "history", "show the changes of a key, or of all keys with a prefix",
+      "anchorctl history config/port              as far back as the cluster's history\n"
+      "anchorctl history app/ --prefix --from /var/backups/anchor     also when, and by whom\n"
+      "anchorctl history app/ --prefix --from s3://bucket/anchor --rev '14:00..14:30'"};
   void declare(Arguments& arguments) override {
-    arguments.text("key", "KEY", "the key, or the prefix", key_).required();
-    arguments.flag("--prefix", "all keys that begin with KEY", is_prefix_);
+    arguments.text("key", "KEY", "the key, or the prefix", key).required();
+    arguments.flag("--prefix", "all keys that begin with KEY", is_prefix);
     arguments.parsed("--rev", "A..B", "only the changes after A, up to B; either may be left out",
-                     undo::parse_period, period_);
-    undo::declare_by_lines(arguments, by_lines_);
-    source_.declare(arguments, "URL", kPastUrlHelp);
+                     undo::parse_period, period);
+    undo::declare_by_lines(arguments, asks_lines);
+    source_flags.declare(arguments, "URL", kPastUrlHelp);
   }
   Result<void> check(const GlobalOptions&) const override {
-    if (key_.empty() && !is_prefix_) return failure("the key is empty");
-    const backup::Point from = period_.from.value_or(backup::Point());
-    if (period_.to.revision && from.revision > period_.to.revision)
+    if (key.empty() && !is_prefix) return failure("the key is empty");
+    const backup::Point from = period.from.value_or(backup::Point());
+    if (period.to.revision && from.revision > period.to.revision)
       return failure("--rev: A is later than B");
-    return source_.check({from, period_.to});
+    return source_flags.check({from, period.to});
   }
-  bool asks_servers() const override { return !source_.url; }
+  bool asks_servers() const override { return !source_flags.url; }
   ExitCode run(const Context& context) const override;
 
- private:
-  std::string key_;
-  bool is_prefix_ = false;
-  undo::Period period_;
-  bool by_lines_ = false;
-  backup::SourceFlags source_;
+  std::string key;
+  bool is_prefix = false;
+  undo::Period period;
+  bool asks_lines = false;
+  backup::SourceFlags source_flags;
 };
 
 ExitCode HistoryVerb::run(const Context& context) const {
   undo::JsonListPrinter list(context, Json::object(), "changes");
-  const bool by_lines = by_lines_ || context.console.out_is_terminal;
+  const bool by_lines = asks_lines || context.console.out_is_terminal;
   std::uint64_t count = 0;
   const undo::TakeEntry print = [&](const undo::HistoryEntry& entry) {
     ++count;
     if (context.options.format == OutputFormat::kJson) return list.add(history_json(entry));
     context.console.out << entry.version.revision << "  "
-                        << (source_.url ? origin_text(entry) : "");
+                        << (source_flags.url ? origin_text(entry) : "");
     print_change(entry, by_lines, context);
   };
-  const undo::Selection selection{key_, is_prefix_ ? undo::Reach::kPrefix : undo::Reach::kKey};
+  const undo::Selection selection{key, is_prefix ? undo::Reach::kPrefix : undo::Reach::kKey};
   std::expected<void, Failure> shown;
-  if (!source_.url) {
-    shown = undo::history_in_cluster(selection, period_, by_lines, context, print);
-  } else if (const auto source = backup::Source::open(source_, context, period_.last_time())) {
-    shown = undo::history_in_backup(*source, selection, period_, context, print);
+  if (!source_flags.url) {
+    shown = undo::history_in_cluster(selection, period, by_lines, context, print);
+  } else if (const auto source = backup::Source::open(source_flags, context, period.last_time())) {
+    shown = undo::history_in_backup(*source, selection, period, context, print);
   } else {
     shown = std::unexpected(source.error());
   }
   if (!shown) return report(shown.error(), context);
   list.finish();
   if (count > 0) return ExitCode::kOk;
-  return report(Failure{ExitCode::kNotFound, "found no changes of " + in_quotes(key_),
-                        !is_prefix_   ? "for all keys that begin with it, add --prefix"
-                        : source_.url ? "'anchorctl backup list' shows what the backup covers"
-                                      : "a backup reaches further back: add --from URL"},
+  return report(Failure{ExitCode::kNotFound, "found no changes of " + in_quotes(key),
+                        !is_prefix         ? "for all keys that begin with it, add --prefix"
+                        : source_flags.url ? "'anchorctl backup list' shows what the backup covers"
+                                           : "a backup reaches further back: add --from URL"},
                 context);
 }
 
-class DiffVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"diff", "show how the keys differ between two revisions",
-            "anchorctl diff app/ --rev 40..52\n"
-            "anchorctl diff --rev 40                    all keys, from revision 40 until now\n"
-            "anchorctl diff app/ --from /var/backups/anchor --rev 'yesterday 18:00..09:00'"};
-  }
+struct DiffVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "diff", "show how the keys differ between two revisions",
+      "anchorctl diff app/ --rev 40..52\n"
+      "anchorctl diff --rev 40                    all keys, from revision 40 until now\n"
+      "anchorctl diff app/ --from /var/backups/anchor --rev 'yesterday 18:00..09:00'"};
   void declare(Arguments& arguments) override {
-    arguments.text("key", "KEY", "compare only this key and the folder KEY/", key_);
-    arguments.flag("--prefix", "all keys that begin with KEY", is_prefix_);
+    arguments.text("key", "KEY", "compare only this key and the folder KEY/", key);
+    arguments.flag("--prefix", "all keys that begin with KEY", is_prefix);
     arguments
         .parsed("--rev", "A..B", "the two revisions; without B, the newest", undo::parse_period,
-                period_)
+                period)
         .required();
-    undo::declare_by_lines(arguments, by_lines_);
-    source_.declare(arguments, "URL", kPastUrlHelp);
+    undo::declare_by_lines(arguments, asks_lines);
+    source_flags.declare(arguments, "URL", kPastUrlHelp);
   }
   Result<void> check(const GlobalOptions&) const override {
-    if (!period_.from) return failure("--rev: the first revision is missing");
-    return source_.check({*period_.from, period_.to});
+    if (!period.from) return failure("--rev: the first revision is missing");
+    return source_flags.check({*period.from, period.to});
   }
-  bool asks_servers() const override { return !source_.url; }
+  bool asks_servers() const override { return !source_flags.url; }
   ExitCode run(const Context& context) const override;
 
- private:
   using Sides = std::expected<std::pair<undo::KeysAt, undo::KeysAt>, Failure>;
   Sides sides_in_cluster(const backup::Point& from, const Context& context) const;
   Sides sides_in_backup(const backup::Point& from, const Context& context) const;
   undo::Selection selection() const {
-    return {key_, is_prefix_ ? undo::Reach::kPrefix : undo::Reach::kFolder};
+    return {key, is_prefix ? undo::Reach::kPrefix : undo::Reach::kFolder};
   }
 
-  std::string key_;
-  bool is_prefix_ = false;
-  undo::Period period_;
-  bool by_lines_ = false;
-  backup::SourceFlags source_;
+  std::string key;
+  bool is_prefix = false;
+  undo::Period period;
+  bool asks_lines = false;
+  backup::SourceFlags source_flags;
 };
 
 DiffVerb::Sides DiffVerb::sides_in_cluster(const backup::Point& from,
                                            const Context& context) const {
   const auto before = undo::keys_in_cluster(context.client, selection(), from.revision);
   if (!before) return std::unexpected(before.error());
-  const auto after = undo::keys_in_cluster(context.client, selection(), period_.to.revision);
+  const auto after = undo::keys_in_cluster(context.client, selection(), period.to.revision);
   if (!after) return std::unexpected(after.error());
   return std::pair(*before, *after);
 }
 
 DiffVerb::Sides DiffVerb::sides_in_backup(const backup::Point& from, const Context& context) const {
-  const auto source = backup::Source::open(source_, context, period_.last_time());
+  const auto source = backup::Source::open(source_flags, context, period.last_time());
   if (!source) return std::unexpected(source.error());
   auto first = source->replay_to(from);
   if (!first) return std::unexpected(first.error());
   const undo::KeysAt before = undo::keys_in_store(first->store(), selection());
   const std::string first_text = backup::describe_state(*first);
-  const auto second = source->replay_to(period_.to, *std::move(first));
+  const auto second = source->replay_to(period.to, *std::move(first));
   if (!second) return std::unexpected(second.error());
   print_note("comparing " + first_text + " with " + backup::describe_state(*second), context);
   return std::pair(before, undo::keys_in_store(second->store(), selection()));
 }
 
 ExitCode DiffVerb::run(const Context& context) const {
-  const backup::Point from = period_.from.value_or(backup::Point());
+  const backup::Point from = period.from.value_or(backup::Point());
   const Sides sides =
-      source_.url ? sides_in_backup(from, context) : sides_in_cluster(from, context);
+      source_flags.url ? sides_in_backup(from, context) : sides_in_cluster(from, context);
   if (!sides) return report(sides.error(), context);
   const auto& [before, after] = *sides;
   undo::JsonListPrinter list(
@@ -199,7 +192,7 @@ ExitCode DiffVerb::run(const Context& context) const {
         differs = true;
         context.options.format == OutputFormat::kJson
             ? list.add(difference.json())
-            : undo::print_difference(difference, by_lines_, context);
+            : undo::print_difference(difference, asks_lines, context);
         return {};
       });
   if (!compared) return report(compared.error(), context);

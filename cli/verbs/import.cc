@@ -55,63 +55,61 @@ void note_users_kept(const io::KeySet& keys, const Context& context) {
     print_note(*lacking, context, io::KeySet::kCompactAdvice);
 }
 
-class ImportVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"import", "write keys from files, or from the data of etcd, Consul and others",
-            "anchorctl import keys.jsonl                writes only the keys that differ\n"
-            "anchorctl import keys.csv --dry-run        prints what would change\n"
-            "consul kv export | anchorctl import - --prefix consul/\n"
-            "anchorctl import etcd.db --into data --id node1 --advertise db1:9001"};
-  }
+struct ImportVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "import", "write keys from files, or from the data of etcd, Consul and others",
+      "anchorctl import keys.jsonl                writes only the keys that differ\n"
+      "anchorctl import keys.csv --dry-run        prints what would change\n"
+      "consul kv export | anchorctl import - --prefix consul/\n"
+      "anchorctl import etcd.db --into data --id node1 --advertise db1:9001"};
   void declare(Arguments& arguments) override {
     arguments
         .words("paths", "FILE|DIR|-", "the sources, which are only read; -: standard input",
-               sources_.paths)
+               given_sources.paths)
         .required();
     arguments.choice("--format", kImportFormats,
-                     "the sources' format (default: recognised from the content)", sources_.format);
+                     "the sources' format (default: recognised from the content)",
+                     given_sources.format);
     arguments.text("--strip", "PREFIX", "import only the keys with this prefix, and remove it",
-                   renaming_.strip);
+                   renaming.strip);
     arguments.text("--prefix", "PREFIX", "put this before each key, after --strip",
-                   renaming_.prefix);
+                   renaming.prefix);
     arguments.flag("--exact", "csv: keep apostrophes before cells that a spreadsheet would run",
-                   sources_.exact);
-    config::declare_all_files(arguments, sources_.all_files);
-    partial_.declare(arguments, "import what an incomplete source has");
-    arguments.flag("--if-absent", "never overwrite an existing key", options_.if_absent);
-    arguments.flag("--dry-run", "print what would change, and write nothing", options_.dry_run);
+                   given_sources.exact);
+    config::declare_all_files(arguments, given_sources.all_files);
+    partial.declare(arguments, "import what an incomplete source has");
+    arguments.flag("--if-absent", "never overwrite an existing key", options.if_absent);
+    arguments.flag("--dry-run", "print what would change, and write nothing", options.dry_run);
     arguments.add("--into", "DIR",
                   "write the data directory of a new cluster, instead of using a running one",
                   [this](const std::string& directory) {
-                    cluster_.directory = directory;
+                    new_cluster.directory = directory;
                     return directory.empty() ? failure("the name is empty") : Result<void>();
                   });
-    cluster_.declare_member(arguments);
-    cluster_.declare_revision_gap(arguments);
+    new_cluster.declare_member(arguments);
+    new_cluster.declare_revision_gap(arguments);
     arguments.flag("--without-users", "with --into: leave out the source's users and roles",
-                   without_users_);
+                   without_users);
     arguments.number("--feature-level",
                      "with --into: the new cluster's level (default: the newest)",
-                     {.low = kv::kLowestLevel, .high = kv::kFeatureLevel}, feature_level_);
+                     {.low = kv::kLowestLevel, .high = kv::kFeatureLevel}, feature_level);
     arguments.number("--voters", "anchor-go: the number of voters that the cluster had",
-                     {.low = 1, .high = 1000}, sources_.go_cluster.voters);
+                     {.low = 1, .high = 1000}, given_sources.go_cluster.voters);
     arguments.add("--alias", "NAME=ID,...",
                   "anchor-go: second names under which servers are listed",
                   [this](const std::string& list) { return take_aliases(list); });
   }
   Result<void> check(const GlobalOptions&) const override {
-    if (!asks_servers()) return cluster_.check();
-    if (feature_level_) return failure("--feature-level requires --into DIR");
-    if (cluster_.revision_gap > 0 || without_users_)
+    if (!asks_servers()) return new_cluster.check();
+    if (feature_level) return failure("--feature-level requires --into DIR");
+    if (new_cluster.revision_gap > 0 || without_users)
       return failure("--revision-gap and --without-users require --into DIR");
-    if (cluster_.member == raft::Member()) return {};
+    if (new_cluster.member == raft::Member()) return {};
     return failure("--id, --advertise and --http-advertise require --into DIR");
   }
-  bool asks_servers() const override { return cluster_.directory.empty(); }
+  bool asks_servers() const override { return new_cluster.directory.empty(); }
   ExitCode run(const Context& context) const override;
 
- private:
   Result<void> take_aliases(const std::string& list);
   // Names the keys that files have in the cluster although they are left out.
   void warn_of_published_files(const std::string& directory, const FolderScan& scan,
@@ -120,13 +118,13 @@ class ImportVerb final : public Verb {
   ExitCode print_result(const io::KeySet& keys, const Uploaded& uploaded,
                         const Context& context) const;
 
-  ImportSources sources_;
-  io::KeySet::Renaming renaming_;
-  UploadOptions options_;
-  NewCluster cluster_{.directory = {}, .revision_gap = 0};
-  Allowance partial_ = Allowance::partial();
-  bool without_users_ = false;
-  std::optional<std::uint64_t> feature_level_;
+  ImportSources given_sources;
+  io::KeySet::Renaming renaming;
+  UploadOptions options;
+  NewCluster new_cluster{.directory = {}, .revision_gap = 0};
+  Allowance partial = Allowance::partial();
+  bool without_users = false;
+  std::optional<std::uint64_t> feature_level;
 };
 
 Result<void> ImportVerb::take_aliases(const std::string& list) {
@@ -134,15 +132,15 @@ Result<void> ImportVerb::take_aliases(const std::string& list) {
   for (std::string part; std::getline(parts, part, ',');) {
     const std::size_t equals = part.find('=');
     if (equals == std::string::npos) return failure(in_quotes(part) + " is not NAME=ID");
-    sources_.go_cluster.aliases.emplace(trimmed(part.substr(0, equals)),
-                                        trimmed(part.substr(equals + 1)));
+    given_sources.go_cluster.aliases.emplace(trimmed(part.substr(0, equals)),
+                                             trimmed(part.substr(equals + 1)));
   }
   return {};
 }
 
 void ImportVerb::warn_of_published_files(const std::string& directory, const FolderScan& scan,
                                          const io::KeySet& keys, const Context& context) const {
-  const auto& [strip, prefix] = renaming_;
+  const auto& [strip, prefix] = renaming;
   for (const auto& [path, reason] : scan.left_out) {
     std::error_code unknown;
     const bool is_folder =
@@ -168,9 +166,9 @@ void ImportVerb::warn_of_published_files(const std::string& directory, const Fol
 }
 
 ExitCode ImportVerb::write_directory(const io::KeySet& keys, const Context& context) const {
-  kv::Settings settings{.feature_level = feature_level_.value_or(kv::kFeatureLevel)};
+  kv::Settings settings{.feature_level = feature_level.value_or(kv::kFeatureLevel)};
   std::error_code unknown;
-  std::filesystem::path volume = std::filesystem::absolute(cluster_.directory, unknown);
+  std::filesystem::path volume = std::filesystem::absolute(new_cluster.directory, unknown);
   while (volume.has_relative_path() && !exists(volume, unknown)) volume = volume.parent_path();
   kv::change(settings,
              io::HistoryBudget::measure(volume, {}).first_settings(settings.feature_level));
@@ -186,9 +184,9 @@ ExitCode ImportVerb::write_directory(const io::KeySet& keys, const Context& cont
   if (!store)
     return report({ExitCode::kLocalFile, store.error().message, "nothing was imported"}, context);
   note_users_kept(keys, context);
-  if (options_.dry_run)
+  if (options.dry_run)
     return print_result(keys, {std::vector(keys.keys().size(), KeyOutcome::kCreated)}, context);
-  const auto written = cluster_.write(
+  const auto written = new_cluster.write(
       *std::move(store),
       origin ? std::optional(Predecessor{origin->meta.cluster_id, origin->meta.configuration})
              : std::nullopt);
@@ -208,40 +206,40 @@ ExitCode ImportVerb::print_result(const io::KeySet& keys, const Uploaded& upload
   const std::string summary = grouped(created) + " created, " + grouped(changed) + " changed, " +
                               grouped(unchanged) + " unchanged";
   if (uploaded.failure) {
-    if (!options_.dry_run)
+    if (!options.dry_run)
       print_note("the import is incomplete: " + summary + ", " +
                      grouped(count(KeyOutcome::kPending)) + " left; it is safe to run it again",
                  context);
     return report(*uploaded.failure, context);
   }
-  if (options_.dry_run) print_planned_keys(keys, uploaded, context);
+  if (options.dry_run) print_planned_keys(keys, uploaded, context);
   if (context.options.format == OutputFormat::kJson) {
     print_json({{"created", created},
                 {"changed", changed},
                 {"unchanged", unchanged},
-                {"dry_run", options_.dry_run}},
+                {"dry_run", options.dry_run}},
                context);
   } else {
     context.console.out << summary
-                        << (options_.dry_run ? " (dry run: nothing was written)\n" : "\n");
+                        << (options.dry_run ? " (dry run: nothing was written)\n" : "\n");
   }
   return ExitCode::kOk;
 }
 
 ExitCode ImportVerb::run(const Context& context) const {
   if (!asks_servers()) {
-    if (const auto vacant = check_vacant(cluster_.directory); !vacant)
+    if (const auto vacant = check_vacant(new_cluster.directory); !vacant)
       return report(vacant.error(), context);
   }
-  io::KeySet keys(renaming_, feature_level_.value_or(kv::kFeatureLevel));
-  if (without_users_) keys.leave_out_users();
+  io::KeySet keys(renaming, feature_level.value_or(kv::kFeatureLevel));
+  if (without_users) keys.leave_out_users();
   // Other sources and other names could bring other rules for compression.
-  if (!asks_servers() && sources_.paths.size() == 1 && renaming_.strip.empty() &&
-      renaming_.prefix.empty())
+  if (!asks_servers() && given_sources.paths.size() == 1 && renaming.strip.empty() &&
+      renaming.prefix.empty())
     keys.allow_compression();
   ProgressBar bar(context);
   bar.draw("import", 0, "reading");
-  ImportSources sources = sources_;
+  ImportSources sources = given_sources;
   std::vector<std::pair<std::string, FolderScan>> folders;
   sources.scanned = [&](const std::string& directory, const FolderScan& scan) {
     folders.emplace_back(directory, scan);
@@ -251,7 +249,7 @@ ExitCode ImportVerb::run(const Context& context) const {
   if (!read)
     return report({ExitCode::kLocalFile, read.error().message, "nothing was imported"}, context);
   const auto whole =
-      config::accept_gaps({keys.gaps().begin(), keys.gaps().end()}, partial_, context);
+      config::accept_gaps({keys.gaps().begin(), keys.gaps().end()}, partial, context);
   if (!whole) return report(whole.error(), context);
   for (const auto& [directory, scan] : folders) {
     config::note_left_out(scan, context);
@@ -262,7 +260,7 @@ ExitCode ImportVerb::run(const Context& context) const {
     if (!keys.gaps().contains(note)) print_note(note, context);
   }
   if (asks_servers()) note_users_left_out(keys, context);
-  return asks_servers() ? print_result(keys, upload(keys, options_, context), context)
+  return asks_servers() ? print_result(keys, upload(keys, options, context), context)
                         : write_directory(keys, context);
 }
 

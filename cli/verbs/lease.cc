@@ -37,69 +37,60 @@ void declare_id(Arguments& arguments, std::uint64_t& id) {
   arguments.number("id", "the lease's id", {.low = 1, .high = UINT64_MAX}, id).required();
 }
 
-class GrantVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"lease grant", "grant a lease, and print its id",
-            "anchorctl lease grant 30s                  expires after 30 s unless it is renewed\n"
-            "anchorctl put here/node1 up --lease $(anchorctl lease grant 30s)"};
-  }
+struct GrantVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "lease grant", "grant a lease, and print its id",
+      "anchorctl lease grant 30s                  expires after 30 s unless it is renewed\n"
+      "anchorctl put here/node1 up --lease $(anchorctl lease grant 30s)"};
   void declare(Arguments& arguments) override {
     arguments
         .duration("ttl", "time until the lease expires unless it is renewed",
-                  {.least = kv::kLeaseTtlLeast, .most = kv::kLeaseTtlMost}, ttl_)
+                  {.least = kv::kLeaseTtlLeast, .most = kv::kLeaseTtlMost}, ttl)
         .required();
   }
   ExitCode run(const Context& context) const override {
     return print_answer(
-        ask_json(context.client, lease_grant(ttl_)), context,
+        ask_json(context.client, lease_grant(ttl)), context,
         [&](const Json& lease) { context.console.out << number_in(lease, "id") << "\n"; });
   }
 
- private:
-  Duration ttl_{};
+  Duration ttl{};
 };
 
-class RevokeVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"lease revoke", "end a lease, delete its keys, and print the revision",
-            "anchorctl lease revoke 77"};
-  }
-  void declare(Arguments& arguments) override { declare_id(arguments, id_); }
+struct RevokeVerb final : Verb {
+  static constexpr VerbHelp kHelp{"lease revoke",
+                                  "end a lease, delete its keys, and print the revision",
+                                  "anchorctl lease revoke 77"};
+  void declare(Arguments& arguments) override { declare_id(arguments, id); }
   ExitCode run(const Context& context) const override {
     return print_answer(
-        ask_json(context.client, lease_revocation(id_)), context,
+        ask_json(context.client, lease_revocation(id)), context,
         [&](const Json& answer) { context.console.out << number_in(answer, "revision") << "\n"; });
   }
 
- private:
-  std::uint64_t id_ = 0;
+  std::uint64_t id = 0;
 };
 
-class KeepAliveVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"lease keepalive", "renew a lease",
-            "anchorctl lease keepalive 77               once; exits 3 if it has ended\n"
-            "anchorctl lease keepalive 77 --forever     until it ends, or Ctrl-C"};
-  }
+struct KeepAliveVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "lease keepalive", "renew a lease",
+      "anchorctl lease keepalive 77               once; exits 3 if it has ended\n"
+      "anchorctl lease keepalive 77 --forever     until it ends, or Ctrl-C"};
   void declare(Arguments& arguments) override {
-    declare_id(arguments, id_);
-    arguments.flag("--forever", "renew the lease three times per TTL, until it ends", forever_);
+    declare_id(arguments, id);
+    arguments.flag("--forever", "renew the lease three times per TTL, until it ends", forever);
   }
   ExitCode run(const Context& context) const override {
-    const auto lease = ask_json(context.client, lease_renewal(id_));
+    const auto lease = ask_json(context.client, lease_renewal(id));
     const ExitCode code = print_answer(lease, context, [&](const Json& kept) {
       context.console.out << milliseconds_text(number_in(kept, "ttl_ms")) << "\n";
     });
-    if (code != ExitCode::kOk || !forever_) return code;
+    if (code != ExitCode::kOk || !forever) return code;
     context.console.out.flush();
     const Duration ttl = std::chrono::milliseconds(number_in(*lease, "ttl_ms"));
     return report(renew_until_expired(ttl, context), context);
   }
 
- private:
   // Renews the lease until a server reports that it has ended. This machine's clock cannot decide
   // that, because leases do not expire while there is no leader.
   Failure renew_until_expired(Duration ttl, const Context& context) const {
@@ -115,7 +106,7 @@ class KeepAliveVerb final : public Verb {
     ClientOptions options = client_options(context.options, context.console);
     options.note = nullptr;
     LeaseKeeper keeper(std::move(options),
-                       {.lease = id_, .ttl = ttl, .persistent = true, .attempted = note_change});
+                       {.lease = id, .ttl = ttl, .persistent = true, .attempted = note_change});
     keeper.learn_endpoints();
     if (const auto started = keeper.start(); !started) return started.error();
     keeper.join();
@@ -124,15 +115,13 @@ class KeepAliveVerb final : public Verb {
             "'anchorctl lease grant' grants a new lease"};
   }
 
-  std::uint64_t id_ = 0;
-  bool forever_ = false;
+  std::uint64_t id = 0;
+  bool forever = false;
 };
 
-class LeaseListVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"lease list", "show the leases that you may use", "anchorctl lease list"};
-  }
+struct LeaseListVerb final : Verb {
+  static constexpr VerbHelp kHelp{"lease list", "show the leases that you may use",
+                                  "anchorctl lease list"};
   ExitCode run(const Context& context) const override {
     return print_answer(
         ask_json(context.client, {.target = "/lease"}), context, [&](const Json& answer) {
@@ -148,18 +137,15 @@ class LeaseListVerb final : public Verb {
   }
 };
 
-class ShowVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"lease show", "show the remaining time and the keys of a lease",
-            "anchorctl lease show 77"};
-  }
+struct ShowVerb final : Verb {
+  static constexpr VerbHelp kHelp{"lease show", "show the remaining time and the keys of a lease",
+                                  "anchorctl lease show 77"};
   void declare(Arguments& arguments) override {
-    declare_id(arguments, id_);
-    partial_.declare(arguments, "exit with 0 although the lease has more keys than are shown");
+    declare_id(arguments, id);
+    partial.declare(arguments, "exit with 0 although the lease has more keys than are shown");
   }
   ExitCode run(const Context& context) const override {
-    const auto answer = ask_json(context.client, {.target = "/lease/" + std::to_string(id_)});
+    const auto answer = ask_json(context.client, {.target = "/lease/" + std::to_string(id)});
     const ExitCode code = print_answer(answer, context, [&](const Json& lease) {
       std::vector<std::vector<Cell>> rows{
           {{"id"}, {std::to_string(number_in(lease, "id"))}},
@@ -173,21 +159,18 @@ class ShowVerb final : public Verb {
       print_table(rows, context);
     });
     if (code != ExitCode::kOk || answer->value("more", Json(false)) != true) return code;
-    return exit_code_for("the lease has further keys, which the server does not list", partial_,
+    return exit_code_for("the lease has further keys, which the server does not list", partial,
                          context);
   }
 
- private:
-  std::uint64_t id_ = 0;
-  Allowance partial_ = Allowance::partial();
+  std::uint64_t id = 0;
+  Allowance partial = Allowance::partial();
 };
 
-class OpenVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"session open", "open a session for writes over HTTP, and print its id",
-            "anchorctl session open                     anchorctl opens its own sessions"};
-  }
+struct OpenVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "session open", "open a session for writes over HTTP, and print its id",
+      "anchorctl session open                     anchorctl opens its own sessions"};
   ExitCode run(const Context& context) const override {
     const HttpRequestOut request{
         .method = io::HttpMethod::kPost, .target = "/session", .harmless_twice = true};
@@ -197,29 +180,26 @@ class OpenVerb final : public Verb {
   }
 };
 
-class CloseVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"session close", "close a session; further writes in it are refused",
-            "anchorctl session close 12"};
-  }
+struct CloseVerb final : Verb {
+  static constexpr VerbHelp kHelp{"session close",
+                                  "close a session; further writes in it are refused",
+                                  "anchorctl session close 12"};
   void declare(Arguments& arguments) override {
-    arguments.number("id", "the session's id", {.low = 1}, id_).required();
+    arguments.number("id", "the session's id", {.low = 1}, id).required();
   }
   ExitCode run(const Context& context) const override {
     const auto reply = context.client.send(
-        {.method = io::HttpMethod::kDelete, .target = "/session/" + std::to_string(id_)});
+        {.method = io::HttpMethod::kDelete, .target = "/session/" + std::to_string(id)});
     if (!reply) return report(reply.error(), context);
     if (context.options.format == OutputFormat::kJson) {
-      print_json({{"closed", id_}}, context);
+      print_json({{"closed", id}}, context);
     } else {
-      context.console.out << "closed " << id_ << "\n";
+      context.console.out << "closed " << id << "\n";
     }
     return ExitCode::kOk;
   }
 
- private:
-  std::uint64_t id_ = 0;
+  std::uint64_t id = 0;
 };
 
 }  // namespace

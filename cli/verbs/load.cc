@@ -16,14 +16,12 @@
 namespace anchor::cli {
 namespace {
 
-class ClientsVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"clients", "show who loads the cluster now, over all servers",
-            "anchorctl clients                          the heaviest client comes first"};
-  }
+struct ClientsVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "clients", "show who loads the cluster now, over all servers",
+      "anchorctl clients                          the heaviest client comes first"};
   void declare(Arguments& arguments) override {
-    partial_.declare(arguments, "exit with 0 although the clients of some servers are missing");
+    partial.declare(arguments, "exit with 0 although the clients of some servers are missing");
   }
   ExitCode run(const Context& context) const override {
     const auto answer = ask_json(context.client, {.target = "/clients"});
@@ -37,7 +35,7 @@ class ClientsVerb final : public Verb {
     if (!lack.empty()) lack = "these servers have not reported their clients: " + lack;
     if (context.options.format == OutputFormat::kJson) {
       print_json(*answer, context);
-      return exit_code_for(lack, partial_, context);
+      return exit_code_for(lack, partial, context);
     }
     std::vector<std::vector<Cell>> rows;
     for (const std::vector<std::string>& texts : monitor::client_rows(*loads)) {
@@ -48,11 +46,10 @@ class ClientsVerb final : public Verb {
       }
     }
     print_table(rows, context);
-    return exit_code_for(lack, partial_, context);
+    return exit_code_for(lack, partial, context);
   }
 
- private:
-  Allowance partial_ = Allowance::partial();
+  Allowance partial = Allowance::partial();
 };
 
 std::vector<Cell> usage_row(const Json& folder, std::string name) {
@@ -90,34 +87,32 @@ ExitCode print_usage(const Json& usage, const Context& context) {
   return ExitCode::kOk;
 }
 
-class DuVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"du", "show keys, bytes and history by prefix, the largest first",
-            "anchorctl du\n"
-            "anchorctl du /registry/ --depth 2\n"
-            "anchorctl du --from anchor.snap            needs no server"};
-  }
+struct DuVerb final : Verb {
+  static constexpr VerbHelp kHelp{"du", "show keys, bytes and history by prefix, the largest first",
+                                  "anchorctl du\n"
+                                  "anchorctl du /registry/ --depth 2\n"
+                                  "anchorctl du --from anchor.snap            needs no server"};
   void declare(Arguments& arguments) override {
-    arguments.text("prefix", "PREFIX", "count only the keys with this prefix", query_.prefix);
+    arguments.text("prefix", "PREFIX", "count only the keys with this prefix", query.prefix);
     arguments.number("-d,--depth", "levels of folders below the prefix (default 1)",
-                     {.high = kv::UsageQuery::kDepthMost}, query_.depth);
+                     {.high = kv::UsageQuery::kDepthMost}, query.depth);
     arguments.number("--limit", "show this many folders (default 100)",
-                     {.low = 1, .high = kv::UsageQuery::kLimitMost}, query_.limit);
+                     {.low = 1, .high = kv::UsageQuery::kLimitMost}, query.limit);
     const auto one_byte = [](const std::string& text) -> Result<char> {
       if (text.size() != 1) return failure("must be one byte");
       return text.front();
     };
     arguments.parsed("--separator", "CHAR", "what ends a folder (default /)", one_byte,
-                     query_.separator);
-    source_.declare(arguments, "FILE|URL|-", "read a snapshot file, or the end of a backup");
+                     query.separator);
+    source_flags.declare(arguments, "FILE|URL|-", "read a snapshot file, or the end of a backup");
   }
   Result<void> check(const GlobalOptions& /*options*/) const override {
-    return reads_backup() ? Result<void>() : source_.check_without_backup({});
+    return reads_backup() ? Result<void>() : source_flags.check_without_backup({});
   }
-  bool asks_servers() const override { return !source_.url; }
+  bool asks_servers() const override { return !source_flags.url; }
   ExitCode run(const Context& context) const override {
-    const auto usage = source_.url ? from_source(*source_.url, context) : from_cluster(context);
+    const auto usage =
+        source_flags.url ? from_source(*source_flags.url, context) : from_cluster(context);
     if (!usage) return report(usage.error(), context);
     if (!usage->contains("total")) return report(foreign_reply("total"), context);
     if (context.options.format != OutputFormat::kJson) return print_usage(*usage, context);
@@ -125,22 +120,21 @@ class DuVerb final : public Verb {
     return ExitCode::kOk;
   }
 
- private:
-  bool reads_backup() const { return source_.url && backup::names_backup(*source_.url); }
+  bool reads_backup() const { return source_flags.url && backup::names_backup(*source_flags.url); }
 
   std::expected<Json, Failure> from_cluster(const Context& context) const {
     const std::string target = Target("/usage")
-                                   .add("prefix", query_.prefix)
-                                   .add("depth", query_.depth)
-                                   .add("limit", query_.limit)
-                                   .add("separator", std::string(1, query_.separator))
+                                   .add("prefix", query.prefix)
+                                   .add("depth", query.depth)
+                                   .add("limit", query.limit)
+                                   .add("separator", std::string(1, query.separator))
                                    .text();
     return ask_json(context.client, {.target = target});
   }
 
   std::expected<Json, Failure> from_source(const std::string& url, const Context& context) const {
     const auto of = [this](const kv::Store& store) {
-      return io::usage_json(kv::usage_of(store.tree(), store.history(), query_),
+      return io::usage_json(kv::usage_of(store.tree(), store.history(), query),
                             /*with_stored_bytes=*/true);
     };
     if (!reads_backup()) {
@@ -148,7 +142,7 @@ class DuVerb final : public Verb {
       if (!snapshot) return std::unexpected(snapshot.error());
       return of(snapshot->store);
     }
-    const auto source = backup::Source::open(source_, context);
+    const auto source = backup::Source::open(source_flags, context);
     if (!source) return std::unexpected(source.error());
     auto replay = source->replay_to({});
     if (!replay) return std::unexpected(replay.error());
@@ -156,8 +150,8 @@ class DuVerb final : public Verb {
     return of(std::move(*replay).take_store());
   }
 
-  kv::UsageQuery query_;
-  backup::SourceFlags source_;
+  kv::UsageQuery query;
+  backup::SourceFlags source_flags;
 };
 
 }  // namespace

@@ -78,37 +78,35 @@ LockedRun run_while_locked(Wrapper& wrapper, const ChildOptions& options, LeaseK
   return {end->code};
 }
 
-class LockVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"lock", "run a command while holding a lock, or list the locks that are held",
-            "anchorctl lock backup -- ./backup.sh       waits until the lock is free\n"
-            "anchorctl lock backup --wait 0s -- ./backup.sh    exits 4 if it is held\n"
-            "anchorctl lock backup --wait 0s -E 75 -- ./backup.sh    exits 75 instead\n"
-            "anchorctl lock job -- sh -c 'work --fence $ANCHOR_LOCK_TOKEN'\n"
-            "anchorctl lock list                        the locks that are held, and their leases\n"
-            "anchorctl lock list -- ./backup.sh         with a command, 'list' is a lock's name"};
-  }
+struct LockVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "lock", "run a command while holding a lock, or list the locks that are held",
+      "anchorctl lock backup -- ./backup.sh       waits until the lock is free\n"
+      "anchorctl lock backup --wait 0s -- ./backup.sh    exits 4 if it is held\n"
+      "anchorctl lock backup --wait 0s -E 75 -- ./backup.sh    exits 75 instead\n"
+      "anchorctl lock job -- sh -c 'work --fence $ANCHOR_LOCK_TOKEN'\n"
+      "anchorctl lock list                        the locks that are held, and their leases\n"
+      "anchorctl lock list -- ./backup.sh         with a command, 'list' is a lock's name"};
   void declare(Arguments& arguments) override {
-    arguments.text("name", "NAME|list", "the lock's name; list alone: show all locks", name_)
+    arguments.text("name", "NAME|list", "the lock's name; list alone: show all locks", name)
         .required();
     arguments.words(
         "command", "-- COMMAND",
         "the command to run. ANCHOR_LOCK_TOKEN in its environment is higher for each holder. The "
         "command gets the signals that anchorctl gets, and is ended if the lock is lost",
-        command_);
+        command);
     arguments.duration("--ttl", "time until the lock expires if its holder fails (default 30s)",
-                       {.least = kv::kLeaseTtlLeast}, ttl_);
+                       {.least = kv::kLeaseTtlLeast}, lease_ttl);
     arguments.duration("--wait", "how long to wait for the lock (default 1h, the maximum)",
-                       {.most = std::chrono::hours(1)}, wait_);
+                       {.most = std::chrono::hours(1)}, wait);
     arguments.number("-E,--conflict-exit-code",
                      "the exit code if the lock is still held after --wait (default 4)",
-                     {.high = 255}, conflict_exit_code_);
-    arguments.flag("--pass-credentials", kPassCredentialsHelp, passes_credentials_);
+                     {.high = 255}, conflict_exit_code);
+    arguments.flag("--pass-credentials", kPassCredentialsHelp, passes_credentials);
   }
   Result<void> check(const GlobalOptions&) const override {
-    if (name_.empty()) return failure("the name is empty");
-    if (command_.empty() && !lists()) {
+    if (name.empty()) return failure("the name is empty");
+    if (command.empty() && !lists()) {
       return failure("the command is missing: anchorctl lock NAME -- COMMAND");
     }
     return {};
@@ -117,17 +115,16 @@ class LockVerb final : public Verb {
     return lists() ? list(context) : run_command(context);
   }
 
- private:
-  bool lists() const { return command_.empty() && name_ == "list"; }
+  bool lists() const { return command.empty() && name == "list"; }
   static ExitCode list(const Context& context);
   ExitCode run_command(const Context& context) const;
 
-  std::string name_;
-  std::vector<std::string> command_;
-  Duration ttl_ = 30s;
-  Duration wait_ = std::chrono::hours(1);
-  std::uint64_t conflict_exit_code_ = static_cast<std::uint64_t>(ExitCode::kConditionFailed);
-  bool passes_credentials_ = false;
+  std::string name;
+  std::vector<std::string> command;
+  Duration lease_ttl = 30s;
+  Duration wait = std::chrono::hours(1);
+  std::uint64_t conflict_exit_code = static_cast<std::uint64_t>(ExitCode::kConditionFailed);
+  bool passes_credentials = false;
 };
 
 ExitCode LockVerb::list(const Context& context) {
@@ -177,11 +174,11 @@ ExitCode LockVerb::run_command(const Context& context) const {
   Wrapper wrapper(context.console.out, context.console.error);
   context.client.learn_endpoints(context.options.timeout / 4);
   const auto waiting = [&] { print_note("another client has the lock; waiting", context); };
-  const auto answer =
-      acquire_lock(context.client, {.name = name_, .ttl = ttl_, .wait = wait_, .waiting = waiting});
+  const auto answer = acquire_lock(
+      context.client, {.name = name, .ttl = lease_ttl, .wait = wait, .waiting = waiting});
   if (!answer) {
     const ExitCode code = report(answer.error(), context);
-    return code == ExitCode::kConditionFailed ? static_cast<ExitCode>(conflict_exit_code_) : code;
+    return code == ExitCode::kConditionFailed ? static_cast<ExitCode>(conflict_exit_code) : code;
   }
   const std::uint64_t token = number_in(*answer, "token");
 
@@ -190,15 +187,16 @@ ExitCode LockVerb::run_command(const Context& context) const {
     Mailbox renewals;
     const auto wake = [&](const LeaseKeeper::Renewal&) { renewals.wake(); };
     LeaseKeeper keeper(client_options(context.options, context.console),
-                       {.lease = number_in(*answer, "lease"), .ttl = ttl_, .attempted = wake});
+                       {.lease = number_in(*answer, "lease"), .ttl = lease_ttl, .attempted = wake});
     keeper.learn_endpoints();
     const ChildOptions options = script_options(
-        command_, {{"ANCHOR_LOCK_NAME", name_}, {"ANCHOR_LOCK_TOKEN", std::to_string(token)}},
-        passes_credentials_, context.options);
-    return run_while_locked(wrapper, options, keeper, renewals, std::min<Duration>(ttl_ / 6, 5s));
+        command, {{"ANCHOR_LOCK_NAME", name}, {"ANCHOR_LOCK_TOKEN", std::to_string(token)}},
+        passes_credentials, context.options);
+    return run_while_locked(wrapper, options, keeper, renewals,
+                            std::min<Duration>(lease_ttl / 6, 5s));
   }();
   // If this request fails, the lock expires.
-  if (releases) static_cast<void>(context.client.send(lock_release(name_, token)));
+  if (releases) static_cast<void>(context.client.send(lock_release(name, token)));
   return code ? static_cast<ExitCode>(*code) : report(code.error(), context);
 }
 

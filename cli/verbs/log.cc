@@ -18,45 +18,41 @@ std::string log_extent_text(const storage::Salvaged& data) {
               : "; the snapshot ends with entry " + std::to_string(data.snapshot_index.value()));
 }
 
-class LogVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"log", "list a stopped server's Raft log, without applying it",
-            "anchorctl log node1                       the last 100 entries\n"
-            "anchorctl log node1 --from 812 --limit 1  one entry"};
-  }
+struct LogVerb final : Verb {
+  static constexpr VerbHelp kHelp{"log", "list a stopped server's Raft log, without applying it",
+                                  "anchorctl log node1                       the last 100 entries\n"
+                                  "anchorctl log node1 --from 812 --limit 1  one entry"};
   void declare(Arguments& arguments) override {
-    arguments.text("directory", "DIR", "the data directory; it is only read", path_).required();
-    arguments.number("--from", "begin with this index (default: list the last entries)", {}, from_);
+    arguments.text("directory", "DIR", "the data directory; it is only read", path).required();
+    arguments.number("--from", "begin with this index (default: list the last entries)", {}, from);
     arguments.number("--limit", "maximum number of entries (default 100; with --from, all)",
-                     {.low = 1}, limit_);
-    partial_.declare(arguments, "accept that entries are damaged, or only in the snapshot");
+                     {.low = 1}, limit);
+    partial.declare(arguments, "accept that entries are damaged, or only in the snapshot");
   }
   Result<void> check(const GlobalOptions&) const override {
-    if (path_.empty()) return failure("the name of the directory is empty");
+    if (path.empty()) return failure("the name of the directory is empty");
     return {};
   }
   bool asks_servers() const override { return false; }
   ExitCode run(const Context& context) const override {
     const Result<std::string> lack = list(context);
-    if (!lack) return report({ExitCode::kLocalFile, path_ + ": " + lack.error().message}, context);
+    if (!lack) return report({ExitCode::kLocalFile, path + ": " + lack.error().message}, context);
     if (lack->empty()) return ExitCode::kOk;
-    const auto accepted = partial_.accept({ExitCode::kFailed, *lack}, context);
+    const auto accepted = partial.accept({ExitCode::kFailed, *lack}, context);
     return accepted ? ExitCode::kOk : report(accepted.error(), context);
   }
 
- private:
   // Returns which of the wanted entries were not listed; empty if all were.
   Result<std::string> list(const Context& context) const;
 
-  std::string path_;
-  std::optional<std::uint64_t> from_;
-  std::optional<std::uint64_t> limit_;
-  Allowance partial_ = Allowance::partial();
+  std::string path;
+  std::optional<std::uint64_t> from;
+  std::optional<std::uint64_t> limit;
+  Allowance partial = Allowance::partial();
 };
 
 Result<std::string> LogVerb::list(const Context& context) const {
-  auto member = io::StoppedMember::open(path_);
+  auto member = io::StoppedMember::open(path);
   if (!member) return std::unexpected(member.error());
   // Applies no entry, since one may crash the process.
   const auto log = storage::salvage(member->stored, member->snapshots, {.before = raft::Index()});
@@ -68,9 +64,9 @@ Result<std::string> LogVerb::list(const Context& context) const {
   constexpr std::uint64_t kLastEntries = 100;
   // A long log is printed as several tables, which limits the memory.
   constexpr std::size_t kTableRows = 10'000;
-  std::uint64_t left = limit_.value_or(from_ ? UINT64_MAX : kLastEntries);
+  std::uint64_t left = limit.value_or(from ? UINT64_MAX : kLastEntries);
   const std::uint64_t end = data.log.last().index.next().value();
-  const raft::Index first(from_.value_or(end - std::min(end, left)));
+  const raft::Index first(from.value_or(end - std::min(end, left)));
   std::vector<std::vector<Cell>> rows;
   const Result<void> read =
       storage::read_entries(data, member->stored.records, first, [&](const raft::Entry& entry) {
@@ -87,9 +83,9 @@ Result<std::string> LogVerb::list(const Context& context) const {
   print_table(rows, context);
   if (!read) return std::unexpected(read.error());
   const raft::Index base = data.log.base().index;
-  if (from_ && std::max(first, raft::Index(1)) <= base)
+  if (from && std::max(first, raft::Index(1)) <= base)
     return "the entries up to " + std::to_string(base.value()) + " are no longer in the log";
-  if (data.incomplete && (!from_ || left > 0))
+  if (data.incomplete && (!from || left > 0))
     return "the log is damaged, so the entries from " + std::to_string(end) + " on are not listed";
   return std::string();
 }

@@ -98,15 +98,13 @@ Argument declare_address(Arguments& arguments, const char* name, const char* hel
   });
 }
 
-class MemberListVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"member list", "show the members",
-            "anchorctl member list                      also shows a change in progress"};
-  }
-  void declare(Arguments& arguments) override { stale_.declare(arguments, kOwnStateHelp); }
+struct MemberListVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "member list", "show the members",
+      "anchorctl member list                      also shows a change in progress"};
+  void declare(Arguments& arguments) override { stale.declare(arguments, kOwnStateHelp); }
   ExitCode run(const Context& context) const override {
-    if (const auto current = await_current_state(stale_, context); !current)
+    if (const auto current = await_current_state(stale, context); !current)
       return report(current.error(), context);
     const auto answer = ask_json(context.client, {.target = "/members"});
     if (!answer) return report(answer.error(), context);
@@ -121,60 +119,57 @@ class MemberListVerb final : public Verb {
     return ExitCode::kOk;
   }
 
- private:
-  Allowance stale_ = Allowance::stale();
+  Allowance stale = Allowance::stale();
 };
 
-class AddVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"member add", "add a server to the members; then start it with --peers",
-            "anchorctl member add node4 db4:9001\n"
-            "anchorctl member add node4 db4:9001 --learner    gets all data, but never votes\n"
-            "anchorctl member add node4 db5:9001 --move       node4 has a new address"};
-  }
+struct AddVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "member add", "add a server to the members; then start it with --peers",
+      "anchorctl member add node4 db4:9001\n"
+      "anchorctl member add node4 db4:9001 --learner    gets all data, but never votes\n"
+      "anchorctl member add node4 db5:9001 --move       node4 has a new address"};
   void declare(Arguments& arguments) override {
-    declare_id(arguments, id_);
-    declare_address(arguments, "address", "the address for other servers", address_).required();
-    declare_address(arguments, "--http-address", "the HTTP address for clients", http_address_);
-    arguments.flag("--learner", "add a learner, which gets all data but does not vote", learner_);
-    arguments.flag("--move", "give an existing member this new address", move_);
+    declare_id(arguments, server_id);
+    declare_address(arguments, "address", "the address for other servers", address).required();
+    declare_address(arguments, "--http-address", "the HTTP address for clients", http_address);
+    arguments.flag("--learner", "add a learner, which gets all data but does not vote", learner);
+    arguments.flag("--move", "give an existing member this new address", move);
   }
   ExitCode run(const Context& context) const override;
 
- private:
   // Returns the message to print after success, or why the request should not be sent.
   std::expected<std::string, Failure> outcome(const Json& members) const;
   bool removed_server_runs(const Context& context) const;
 
-  std::string id_;
-  std::string address_;
-  std::string http_address_;
-  bool learner_ = false;
-  bool move_ = false;
+  std::string server_id;
+  std::string address;
+  std::string http_address;
+  bool learner = false;
+  bool move = false;
 };
 
 std::expected<std::string, Failure> AddVerb::outcome(const Json& members) const {
   for (const Json& other : members) {
     const std::string id = text_in(other, "id");
-    if (id == id_ || !io::same_endpoint(text_in(other, "address"), address_)) continue;
+    if (id == server_id || !io::same_endpoint(text_in(other, "address"), address)) continue;
     return std::unexpected(Failure{
-        ExitCode::kFailed, address_ + " is the address of " + id,
+        ExitCode::kFailed, address + " is the address of " + id,
         "each member needs its own address; if " + id + " is permanently lost, remove it first"});
   }
-  const auto member =
-      std::ranges::find_if(members, [&](const Json& other) { return text_in(other, "id") == id_; });
+  const auto member = std::ranges::find_if(
+      members, [&](const Json& other) { return text_in(other, "id") == server_id; });
   if (member == members.end()) {
-    if (!move_) return "added " + id_;
-    return std::unexpected(Failure{ExitCode::kNotFound, "there is no member " + id_ + " to move",
+    if (!move) return "added " + server_id;
+    return std::unexpected(Failure{ExitCode::kNotFound,
+                                   "there is no member " + server_id + " to move",
                                    "'anchorctl member list' shows the members"});
   }
   const std::string before = text_in(*member, "address");
   // The request is repeated, perhaps because the server has not started yet.
-  if (io::same_endpoint(before, address_)) return "added " + id_;
-  if (move_) return "moved " + id_ + " from " + before + " to " + address_;
+  if (io::same_endpoint(before, address)) return "added " + server_id;
+  if (move) return "moved " + server_id + " from " + before + " to " + address;
   return std::unexpected(
-      Failure{ExitCode::kFailed, id_ + " is already a member, at " + before,
+      Failure{ExitCode::kFailed, server_id + " is already a member, at " + before,
               "a new server needs its own id; --move gives this member the new address"});
 }
 
@@ -183,12 +178,12 @@ std::expected<std::string, Failure> AddVerb::outcome(const Json& members) const 
 bool AddVerb::removed_server_runs(const Context& context) const {
   constexpr Duration kLongestLook = 1s;
   std::vector<std::string> endpoints = context.options.endpoints;
-  if (!http_address_.empty()) endpoints.push_back(http_address_);
+  if (!http_address.empty()) endpoints.push_back(http_address);
   const HttpTimeouts timeouts{std::min(context.options.timeout, kLongestLook),
                               std::min(context.options.timeout, kLongestLook)};
   return std::ranges::any_of(endpoints, [&](const std::string& endpoint) {
     const auto status = context.client.ask(endpoint, {.target = "/status"}, timeouts);
-    if (!status || text_in(json_of(*status).value_or(Json()), "node_id") != id_) return false;
+    if (!status || text_in(json_of(*status).value_or(Json()), "node_id") != server_id) return false;
     const auto ready = context.client.ask(endpoint, {.target = "/readyz"}, timeouts);
     return ready && released_text::says_removed(ready->body);
   });
@@ -204,90 +199,83 @@ ExitCode AddVerb::run(const Context& context) const {
   if (members.empty()) return report(foreign_reply("members"), context);
   const auto done = outcome(members);
   if (!done) return report(done.error(), context);
-  Json body{{"id", id_}, {"address", address_}};
-  if (!http_address_.empty()) body["http_address"] = http_address_;
-  body["learner"] = learner_;
+  Json body{{"id", server_id}, {"address", address}};
+  if (!http_address.empty()) body["http_address"] = http_address;
+  body["learner"] = learner;
   const ExitCode code = make_change({"/join", std::move(body), printable(*done)}, context);
   if (code != ExitCode::kOk || context.options.quiet) return code;
   const bool was_member = std::ranges::any_of(
-      members, [&](const Json& member) { return text_in(member, "id") == id_; });
-  if (was_member && !move_) {
-    print_note(id_ + " was already a member", context,
+      members, [&](const Json& member) { return text_in(member, "id") == server_id; });
+  if (was_member && !move) {
+    print_note(server_id + " was already a member", context,
                "if it has lost its data directory, remove it first: 'anchorctl member remove " +
-                   printable(id_) + "'");
+                   printable(server_id) + "'");
   } else if (removed_server_runs(context)) {
-    print_note(id_ + " still runs with its old data directory, and cannot join with it", context,
-               "stop it, empty its directory, and start it with --peers");
+    print_note(server_id + " still runs with its old data directory, and cannot join with it",
+               context, "stop it, empty its directory, and start it with --peers");
   }
   return code;
 }
 
-class RemoveVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"member remove", "remove a member permanently",
-            "anchorctl member remove node3              asks for confirmation at a terminal\n"
-            "anchorctl member remove node3 --yes"};
-  }
+struct RemoveVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "member remove", "remove a member permanently",
+      "anchorctl member remove node3              asks for confirmation at a terminal\n"
+      "anchorctl member remove node3 --yes"};
   void declare(Arguments& arguments) override {
-    declare_id(arguments, id_);
+    declare_id(arguments, server_id);
     arguments.flag("--force", "remove it even if no majority of the remaining voters answers",
-                   force_);
-    arguments.flag("--yes", "do not ask for confirmation", yes_);
+                   force);
+    arguments.flag("--yes", "do not ask for confirmation", yes);
   }
   ExitCode run(const Context& context) const override {
     // A removed member cannot return by itself.
-    const std::string question = "remove " + printable(id_) + " from the cluster permanently?";
-    if (!yes_ && asks_first(context.console) && !confirmed(question, context.console)) {
+    const std::string question =
+        "remove " + printable(server_id) + " from the cluster permanently?";
+    if (!yes && asks_first(context.console) && !confirmed(question, context.console)) {
       return report({ExitCode::kFailed, "nothing was removed", "use --yes to skip the question"},
                     context);
     }
-    return make_change({"/remove", {{"id", id_}, {"force", force_}}, "removed " + id_}, context);
+    return make_change({"/remove", {{"id", server_id}, {"force", force}}, "removed " + server_id},
+                       context);
   }
 
- private:
-  std::string id_;
-  bool force_ = false;
-  bool yes_ = false;
+  std::string server_id;
+  bool force = false;
+  bool yes = false;
 };
 
-class PromoteVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"member promote", "make a learner a voter, once it has caught up",
-            "anchorctl member promote node4"};
-  }
-  void declare(Arguments& arguments) override { declare_id(arguments, id_); }
+struct PromoteVerb final : Verb {
+  static constexpr VerbHelp kHelp{"member promote", "make a learner a voter, once it has caught up",
+                                  "anchorctl member promote node4"};
+  void declare(Arguments& arguments) override { declare_id(arguments, server_id); }
   ExitCode run(const Context& context) const override {
-    return make_change({"/promote", {{"id", id_}}, "promoted " + id_}, context);
+    return make_change({"/promote", {{"id", server_id}}, "promoted " + server_id}, context);
   }
 
- private:
-  std::string id_;
+  std::string server_id;
 };
 
-class TransferVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"cluster transfer", "transfer leadership, and print the new leader",
-            "anchorctl cluster transfer                 to the best prepared voter\n"
-            "anchorctl cluster transfer node2"};
-  }
+struct TransferVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "cluster transfer", "transfer leadership, and print the new leader",
+      "anchorctl cluster transfer                 to the best prepared voter\n"
+      "anchorctl cluster transfer node2"};
   void declare(Arguments& arguments) override {
-    arguments.text("id", "ID", "the new leader (default: the best prepared voter)", id_);
+    arguments.text("id", "ID", "the new leader (default: the best prepared voter)", server_id);
   }
   Result<void> check(const GlobalOptions&) const override {
-    if (id_ == "") return failure("the id is empty; without one, the best prepared voter leads");
+    if (server_id == "")
+      return failure("the id is empty; without one, the best prepared voter leads");
     return {};
   }
   ExitCode run(const Context& context) const override {
     Json body = Json::object();
-    if (id_) body["to"] = *id_;
+    if (server_id) body["to"] = *server_id;
     return make_change({"/transfer", std::move(body), ""}, context);
   }
 
- private:
-  std::optional<std::string> id_;
+  std::optional<std::string> server_id;
 };
 
 }  // namespace

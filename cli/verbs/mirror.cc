@@ -246,50 +246,47 @@ class Mirror {
   bool has_worked_ = false;
 };
 
-class MirrorVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"mirror", "keep files equal to the keys under a prefix",
-            "anchorctl mirror web/ /etc/web             the files are in /etc/web/live\n"
-            "anchorctl mirror web/ /etc/web --mode 644 -- systemctl reload web\n"
-            "anchorctl mirror web/ /etc/web --once      writes the present files, and exits"};
-  }
+struct MirrorVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "mirror", "keep files equal to the keys under a prefix",
+      "anchorctl mirror web/ /etc/web             the files are in /etc/web/live\n"
+      "anchorctl mirror web/ /etc/web --mode 644 -- systemctl reload web\n"
+      "anchorctl mirror web/ /etc/web --once      writes the present files, and exits"};
   void declare(Arguments& arguments) override {
     arguments
         .parsed("prefix", "PREFIX", "the key PREFIX/a/b is the file DIR/live/a/b",
-                config::parse_folder_prefix, options_.use.prefix)
+                config::parse_folder_prefix, options.use.prefix)
         .required();
-    arguments.text("folder", "DIR", "the folder for 'live' and the link 'current'", options_.folder)
+    arguments.text("folder", "DIR", "the folder for 'live' and the link 'current'", options.folder)
         .required();
     arguments.words(
         "command", "-- COMMAND",
         "the command to run for the first files, and after each change. Its environment "
         "has ANCHOR_MIRROR_DIR and ANCHOR_MIRROR_REVISION",
-        options_.command);
+        options.command);
     arguments.parsed("--mode", "OCTAL", "the mode of the files (default 600: only for their owner)",
-                     parse_file_mode, options_.use.mode);
+                     parse_file_mode, options.use.mode);
     arguments.flag("--once", "write the present files, run the command, and exit with its code",
-                   options_.use.once);
-    options_.partial.declare(arguments, "with --once: leave out keys that cannot be files");
+                   options.use.once);
+    options.partial.declare(arguments, "with --once: leave out keys that cannot be files");
     arguments.flag("--allow-empty", "delete the last files too when no key is left",
-                   options_.allows_empty);
-    config::declare_settle_time(arguments, options_.settle_time);
-    arguments.flag("--pass-credentials", kPassCredentialsHelp, options_.passes_credentials);
+                   options.allows_empty);
+    config::declare_settle_time(arguments, options.settle_time);
+    arguments.flag("--pass-credentials", kPassCredentialsHelp, options.passes_credentials);
   }
   Result<void> check(const GlobalOptions&) const override {
-    if (!options_.folder.empty()) return {};
+    if (!options.folder.empty()) return {};
     return failure("the name of the folder is empty; is a variable not set?");
   }
   ExitCode run(const Context& context) const override {
     Wrapper wrapper(context.console.out, context.console.error);
-    Mirror mirror(options_, wrapper, context);
-    if (!options_.use.once) return report(mirror.run_forever(), context);
+    Mirror mirror(options, wrapper, context);
+    if (!options.use.once) return report(mirror.run_forever(), context);
     const auto code = mirror.run_once();
     return code ? static_cast<ExitCode>(*code) : report(code.error(), context);
   }
 
- private:
-  MirrorOptions options_;
+  MirrorOptions options;
 };
 
 }  // namespace

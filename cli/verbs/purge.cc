@@ -312,25 +312,23 @@ std::vector<Failure> failures_of(const Json& members) {
   return failures;
 }
 
-class PurgeVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"purge", "remove deleted and compacted values from all members' files",
-            "anchorctl purge                            keeps the values in the history\n"
-            "anchorctl purge --compact                  after deleting a secret that has leaked"};
-  }
+struct PurgeVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "purge", "remove deleted and compacted values from all members' files",
+      "anchorctl purge                            keeps the values in the history\n"
+      "anchorctl purge --compact                  after deleting a secret that has leaked"};
   void declare(Arguments& arguments) override {
     arguments.flag(
         "--compact",
         "drop the whole history first; earlier revisions can then no longer be read or watched",
-        compact_);
+        compact);
   }
   ExitCode run(const Context& context) const override {
-    if (compact_) {
+    if (compact) {
       if (const auto done = compact_all(context); !done) return report(done.error(), context);
     }
     // If a dictionary must stay, the other copies are still worth removing.
-    const Done replaced = replace_dictionaries(compact_, context);
+    const Done replaced = replace_dictionaries(compact, context);
     if (!replaced && replaced.error().code != ExitCode::kFailed)
       return report(replaced.error(), context);
     const auto list = ask_json(context.client, {.target = "/members"});
@@ -349,8 +347,7 @@ class PurgeVerb final : public Verb {
     return code;
   }
 
- private:
-  bool compact_ = false;
+  bool compact = false;
 };
 
 }  // namespace

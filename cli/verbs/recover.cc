@@ -225,60 +225,58 @@ std::string recovered_path(const std::string& directory) {
   return path.string() + ".recovered";
 }
 
-class RecoverVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"recover", "after the loss of a quorum, make a new cluster from a stopped server",
-            "anchorctl recover node1 node2                     compares data directories\n"
-            "anchorctl recover node1 node2 --keep node2 --yes  writes node2.recovered\n"
-            "anchorctl recover node1 node2 --before 812        drops entries from 812 on"};
-  }
+struct RecoverVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "recover", "after the loss of a quorum, make a new cluster from a stopped server",
+      "anchorctl recover node1 node2                     compares data directories\n"
+      "anchorctl recover node1 node2 --keep node2 --yes  writes node2.recovered\n"
+      "anchorctl recover node1 node2 --before 812        drops entries from 812 on"};
   void declare(Arguments& arguments) override {
     arguments.words("directories", "DIR",
-                    "the data directories of the surviving servers; they are only read", paths_);
+                    "the data directories of the surviving servers; they are only read",
+                    directories);
     arguments.text("--keep", "DIR", "write DIR.recovered, a new cluster with the data of DIR",
-                   keep_);
+                   kept_path);
     arguments.text("--into", "DIR", "write this directory instead of DIR.recovered",
-                   cluster_.directory);
-    declare_stop_before(arguments, stop_.before);
+                   new_cluster.directory);
+    declare_stop_before(arguments, stop.before);
     arguments.flag("--rehearsal",
                    "with --keep: write an unrelated cluster, which neither replaces the old one "
                    "nor needs it to be stopped",
-                   is_rehearsal_);
-    partial_.declare(arguments, "with --keep: accept a directory that is known to lack writes");
-    arguments.flag("-y,--yes", "do not ask for confirmation", yes_);
-    cluster_.declare_revision_gap(arguments);
+                   is_rehearsal);
+    partial.declare(arguments, "with --keep: accept a directory that is known to lack writes");
+    arguments.flag("-y,--yes", "do not ask for confirmation", yes);
+    new_cluster.declare_revision_gap(arguments);
   }
   Result<void> check(const GlobalOptions&) const override {
-    if (paths_.empty() && !keep_)
+    if (directories.empty() && !kept_path)
       return failure("name the data directories of the surviving servers");
-    if (!keep_ && (yes_ || is_rehearsal_ || !cluster_.directory.empty()))
+    if (!kept_path && (yes || is_rehearsal || !new_cluster.directory.empty()))
       return failure("--yes, --rehearsal and --into require --keep DIR");
-    if (keep_ == "" || std::ranges::count(paths_, "") > 0)
+    if (kept_path == "" || std::ranges::count(directories, "") > 0)
       return failure("the name of a directory is empty");
-    return io::check_no_tilde(cluster_.directory);
+    return io::check_no_tilde(new_cluster.directory);
   }
   bool asks_servers() const override { return false; }
-  bool needs_credentials() const override { return keep_ && !is_rehearsal_; }
+  bool needs_credentials() const override { return kept_path && !is_rehearsal; }
   ExitCode run(const Context& context) const override;
 
- private:
   std::expected<std::vector<Survivor>, Failure> read_survivors() const;
   std::expected<Json, Failure> keep(const std::vector<Survivor>& survivors,
                                     const Context& context) const;
 
-  std::vector<std::string> paths_;
-  std::optional<std::string> keep_;
-  storage::ReplayStop stop_;
-  Allowance partial_ = Allowance::partial();
-  bool yes_ = false;
-  bool is_rehearsal_ = false;
-  NewCluster cluster_;
+  std::vector<std::string> directories;
+  std::optional<std::string> kept_path;
+  storage::ReplayStop stop;
+  Allowance partial = Allowance::partial();
+  bool yes = false;
+  bool is_rehearsal = false;
+  NewCluster new_cluster;
 };
 
 std::expected<std::vector<Survivor>, Failure> RecoverVerb::read_survivors() const {
-  std::vector<std::string> paths = paths_;
-  if (keep_) paths.push_back(*keep_);
+  std::vector<std::string> paths = directories;
+  if (kept_path) paths.push_back(*kept_path);
   std::vector<Survivor> survivors;
   for (const std::string& path : paths) {
     if (std::ranges::any_of(
@@ -287,7 +285,7 @@ std::expected<std::vector<Survivor>, Failure> RecoverVerb::read_survivors() cons
     // A mistyped, protected or busy directory may be the best one, so it is not skipped as damaged.
     if (const auto readable = io::check_accessible(path); !readable)
       return std::unexpected(Failure{ExitCode::kLocalFile, path + ": " + readable.error().message});
-    Survivor next{path, read_usable(path, stop_)};
+    Survivor next{path, read_usable(path, stop)};
     for (const Survivor& known : survivors) {
       if (!next.data || !known.data || next.data->cluster_id == known.data->cluster_id) continue;
       return std::unexpected(Failure{ExitCode::kUsage,
@@ -302,12 +300,12 @@ std::expected<std::vector<Survivor>, Failure> RecoverVerb::read_survivors() cons
 std::expected<Json, Failure> RecoverVerb::keep(const std::vector<Survivor>& survivors,
                                                const Context& context) const {
   const Survivor& kept = *std::ranges::find_if(
-      survivors, [&](const Survivor& each) { return same_directory(each.path, *keep_); });
+      survivors, [&](const Survivor& each) { return same_directory(each.path, *kept_path); });
   if (!kept.data)
     return std::unexpected(Failure{ExitCode::kLocalFile,
                                    kept.path + ": " + kept.data.error().message,
                                    "keep another directory"});
-  NewCluster cluster = cluster_;
+  NewCluster cluster = new_cluster;
   if (cluster.directory.empty()) cluster.directory = recovered_path(kept.path);
   // A server that its own log does not list gets the default address, and registers its real one.
   cluster.member = {
@@ -317,24 +315,24 @@ std::expected<Json, Failure> RecoverVerb::keep(const std::vector<Survivor>& surv
     cluster.member.http_address = self->http_address;
   }
   auto allowed = check_vacant(cluster.directory);
-  if (allowed && !is_rehearsal_)
+  if (allowed && !is_rehearsal)
     allowed = check_no_leader(survivors, kept.data->cluster_id, context);
   if (!allowed) return std::unexpected(allowed.error());
   if (!context.console.out.flush()) return std::unexpected(output_failed());
   if (const std::string loss = known_loss(kept, survivors); !loss.empty()) {
-    allowed = partial_.accept({ExitCode::kFailed, loss,
-                               "nothing was written; another directory or a backup may have more"},
-                              context);
+    allowed = partial.accept({ExitCode::kFailed, loss,
+                              "nothing was written; another directory or a backup may have more"},
+                             context);
     if (!allowed) return std::unexpected(allowed.error());
   }
   if (kept.data->stopped_early()) warn_of_dropped(*kept.data, kept.path, context);
-  if (!yes_ && !(asks_first(context.console) &&
-                 confirmed("Write a new cluster to " + cluster.directory + "?", context.console))) {
+  if (!yes && !(asks_first(context.console) &&
+                confirmed("Write a new cluster to " + cluster.directory + "?", context.console))) {
     return std::unexpected(
         Failure{ExitCode::kUsage, "not confirmed; nothing was written", "add --yes"});
   }
   const Predecessor old{kept.data->cluster_id, kept.data->log.configuration(), true};
-  auto written = cluster.write(kept.data->state, is_rehearsal_ ? std::nullopt : std::optional(old));
+  auto written = cluster.write(kept.data->state, is_rehearsal ? std::nullopt : std::optional(old));
   if (!written && written.error().code == ExitCode::kLocalFile)
     written.error().hint += " --into DIR writes elsewhere";
   return written;
@@ -357,11 +355,11 @@ ExitCode RecoverVerb::run(const Context& context) const {
                    "folder snapshots"},
                   context);
   }
-  if (stop_.before && !best.data->stopped_early())
-    return report(beyond_log(*stop_.before, best.data->applied_index), context);
-  if (stop_.before && !keep_) warn_of_dropped(*best.data, best.path, context);
+  if (stop.before && !best.data->stopped_early())
+    return report(beyond_log(*stop.before, best.data->applied_index), context);
+  if (stop.before && !kept_path) warn_of_dropped(*best.data, best.path, context);
   const std::string warning =
-      is_rehearsal_
+      is_rehearsal
           ? "This is a rehearsal: the old cluster never yields to the new one, so keep clients "
             "away from the new one."
           : "The old cluster's servers must stay off until their directories are moved aside: if a "
@@ -373,14 +371,15 @@ ExitCode RecoverVerb::run(const Context& context) const {
     const std::string path = printable(best.path);
     context.console.out << "Recommendation: keep " << path << ", which has the newest usable log.\n"
                         << warning << "\n"
-                        << (keep_ ? ""
-                                  : "Nothing was changed. To continue, add: --keep " +
-                                        printable(shell_word(best.path)) + " --yes" +
-                                        (known_loss(best, *survivors).empty() ? ""
-                                                                              : " --allow-partial"))
+                        << (kept_path
+                                ? ""
+                                : "Nothing was changed. To continue, add: --keep " +
+                                      printable(shell_word(best.path)) + " --yes" +
+                                      (known_loss(best, *survivors).empty() ? ""
+                                                                            : " --allow-partial"))
                         << "\n";
   }
-  if (keep_) {
+  if (kept_path) {
     const auto written = keep(*survivors, context);
     if (!written) return report(written.error(), context);
     result["recovered"] = *written;

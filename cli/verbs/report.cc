@@ -18,66 +18,63 @@
 namespace anchor::cli {
 namespace {
 
-class ReportVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"report", "show the incidents of the last days, and their likely causes",
-            "anchorctl report --since 12h\n"
-            "anchorctl report --since 'yesterday 22:00' --until 06:00 --html night.html\n"
-            "anchorctl report data/node1 data/node2         from stopped servers\n"
-            "anchorctl report --bug-report bug.jsonl.gz     a file without your data\n"
-            "anchorctl report bug.jsonl.gz                  reads such a file"};
-  }
+struct ReportVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "report", "show the incidents of the last days, and their likely causes",
+      "anchorctl report --since 12h\n"
+      "anchorctl report --since 'yesterday 22:00' --until 06:00 --html night.html\n"
+      "anchorctl report data/node1 data/node2         from stopped servers\n"
+      "anchorctl report --bug-report bug.jsonl.gz     a file without your data\n"
+      "anchorctl report bug.jsonl.gz                  reads such a file"};
   void declare(Arguments& arguments) override {
     arguments.words("sources", "FILE|DIR",
                     "data directories, or one file for a bug report (default: ask all members)",
-                    sources_);
+                    sources);
     arguments.parsed("--since", "TIME",
                      "such as 12h, 'yesterday 22:00' or '2026-03-01 14:30' (default: a day before "
                      "the end; all that directories or a file have)",
-                     checked_report_time, typed_.since);
+                     checked_report_time, typed.since);
     arguments.parsed("--until", "TIME", "the end of the period (default: now)", checked_report_time,
-                     typed_.until);
-    arguments.text("--html", "FILE", "write a page with charts, which needs no server", page_);
+                     typed.until);
+    arguments.text("--html", "FILE", "write a page with charts, which needs no server", page);
     arguments.text("--bug-report", "FILE",
                    "write records, versions, options and status, without keys, values, "
                    "credentials, messages or clients' names",
-                   bug_report_);
-    partial_.declare(arguments, "accept that the record of a member is missing");
+                   bug_report);
+    partial.declare(arguments, "accept that the record of a member is missing");
   }
   Result<void> check(const GlobalOptions&) const override {
-    if (page_ == "" || bug_report_ == "") return failure("the name of a file is empty");
-    if (page_ && page_ == bug_report_) return failure("--html and --bug-report name the same file");
+    if (page == "" || bug_report == "") return failure("the name of a file is empty");
+    if (page && page == bug_report) return failure("--html and --bug-report name the same file");
     if (!reads_file()) return {};
     std::error_code unknown;
-    if (bug_report_ && std::filesystem::exists(sources_[0], unknown))
+    if (bug_report && std::filesystem::exists(sources[0], unknown))
       return failure("--bug-report needs a cluster or data directories, not a file");
-    if (bug_report_ && sources_[0] == "-") return failure("--bug-report cannot read its input");
-    if (page_ && std::filesystem::equivalent(*page_, sources_[0], unknown))
+    if (bug_report && sources[0] == "-") return failure("--bug-report cannot read its input");
+    if (page && std::filesystem::equivalent(*page, sources[0], unknown))
       return failure("--html would overwrite the file that is read");
     return {};
   }
-  bool asks_servers() const override { return sources_.empty(); }
+  bool asks_servers() const override { return sources.empty(); }
   ExitCode run(const Context& context) const override;
 
- private:
   bool reads_file() const {
     std::error_code unknown;
-    return sources_.size() == 1 && !std::filesystem::is_directory(sources_[0], unknown);
+    return sources.size() == 1 && !std::filesystem::is_directory(sources[0], unknown);
   }
   std::expected<Evidence, Failure> gather(const Context& context) const;
 
-  std::vector<std::string> sources_;
-  TypedPeriod typed_;
-  std::optional<std::string> page_;
-  std::optional<std::string> bug_report_;
-  Allowance partial_ = Allowance::partial();
+  std::vector<std::string> sources;
+  TypedPeriod typed;
+  std::optional<std::string> page;
+  std::optional<std::string> bug_report;
+  Allowance partial = Allowance::partial();
 };
 
 std::expected<Evidence, Failure> ReportVerb::gather(const Context& context) const {
-  const EvidenceWish wish{.period = typed_, .for_bug_report = bug_report_.has_value()};
-  if (reads_file()) return evidence_in_file(sources_[0], typed_, context.console);
-  if (!sources_.empty()) return evidence_in_directories(sources_, wish);
+  const EvidenceWish wish{.period = typed, .for_bug_report = bug_report.has_value()};
+  if (reads_file()) return evidence_in_file(sources[0], typed, context.console);
+  if (!sources.empty()) return evidence_in_directories(sources, wish);
   std::vector<RecordServer> servers;
   for (NodeView& view : view_cluster(context)) {
     RecordServer& server = servers.emplace_back(view.id, view.endpoint);
@@ -116,7 +113,7 @@ std::expected<void, Failure> write_report_files(std::span<const ReportFile> file
 
 ExitCode ReportVerb::run(const Context& context) const {
   const bool output_is_taken =
-      (page_ && is_standard_output(*page_)) || (bug_report_ && is_standard_output(*bug_report_));
+      (page && is_standard_output(*page)) || (bug_report && is_standard_output(*bug_report));
   if (output_is_taken && context.console.out_is_terminal) {
     return report(
         {ExitCode::kUsage, "standard output is a terminal", "redirect it, or name a file"},
@@ -135,24 +132,23 @@ ExitCode ReportVerb::run(const Context& context) const {
   if (!context.console.out.flush()) return report(output_failed(), context);
   // The author of a file has accepted what it lacks.
   if (!evidence->missing.empty() && !reads_file()) {
-    const auto accepted = partial_.accept(
+    const auto accepted = partial.accept(
         {ExitCode::kFailed, "the report is incomplete: " + missing_records_text(*evidence),
-         page_ || bug_report_ ? "no file was written" : ""},
+         page || bug_report ? "no file was written" : ""},
         context);
     if (!accepted) return report(accepted.error(), context);
   }
   std::vector<ReportFile> files;
-  if (page_)
-    files.push_back({*page_, incident_page(evidence->records, findings, evidence->period)});
-  if (bug_report_) {
+  if (page) files.push_back({*page, incident_page(evidence->records, findings, evidence->period)});
+  if (bug_report) {
     auto bytes = bug_report_of(*evidence);
     if (!bytes) {
       return report(
-          {ExitCode::kFailed, "cannot write " + *bug_report_ + ": " + bytes.error().message,
+          {ExitCode::kFailed, "cannot write " + *bug_report + ": " + bytes.error().message,
            "choose a shorter period with --since and --until"},
           context);
     }
-    files.push_back({*bug_report_, *std::move(bytes)});
+    files.push_back({*bug_report, *std::move(bytes)});
   }
   const auto written = write_report_files(files, context);
   return written ? ExitCode::kOk : report(written.error(), context);

@@ -58,51 +58,48 @@ std::expected<raft::ClusterId, Failure> running_cluster(Client& client) {
   return client.cluster();
 }
 
-class RevertVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"revert", "write the values of an earlier revision again",
-            "anchorctl revert app/ --to 41              shows the changes, and asks\n"
-            "anchorctl revert app/ --to 41 --delete     also deletes the keys that are newer\n"
-            "anchorctl revert app/ --undo 42            takes back only that revision\n"
-            "anchorctl revert app/ --to 14:30 --from /var/backups/anchor"};
-  }
+struct RevertVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "revert", "write the values of an earlier revision again",
+      "anchorctl revert app/ --to 41              shows the changes, and asks\n"
+      "anchorctl revert app/ --to 41 --delete     also deletes the keys that are newer\n"
+      "anchorctl revert app/ --undo 42            takes back only that revision\n"
+      "anchorctl revert app/ --to 14:30 --from /var/backups/anchor"};
   void declare(Arguments& arguments) override {
-    arguments.text("key", "KEY", "revert this key and the folder KEY/; '' for all keys", key_)
+    arguments.text("key", "KEY", "revert this key and the folder KEY/; '' for all keys", given_key)
         .required();
     arguments
-        .parsed("--to", "REV", "the revision whose values are written", backup::parse_point, to_)
-        .sets(has_to_);
-    arguments.flag("--exact", "only the key that equals KEY", exact_);
-    arguments.flag("--prefix", "all keys that begin with KEY", is_prefix_).excludes("--exact");
-    arguments.flag("--delete", "also delete the keys that did not exist then", deletes_);
-    excluded_.declare(arguments, "leave the keys alone whose rest after KEY matches, as for sync");
-    arguments.flag("--dry-run", "only show the changes", dry_run_);
-    undo::declare_show_values(arguments, shows_values_);
-    undo::declare_by_lines(arguments, by_lines_);
-    flags_.declare(arguments);
-    source_.declare(arguments, "URL",
-                    "take the values from this backup; the revision may then be a time");
+        .parsed("--to", "REV", "the revision whose values are written", backup::parse_point, to)
+        .sets(has_to);
+    arguments.flag("--exact", "only the key that equals KEY", exact);
+    arguments.flag("--prefix", "all keys that begin with KEY", is_prefix).excludes("--exact");
+    arguments.flag("--delete", "also delete the keys that did not exist then", deletes);
+    excluded.declare(arguments, "leave the keys alone whose rest after KEY matches, as for sync");
+    arguments.flag("--dry-run", "only show the changes", dry_run);
+    undo::declare_show_values(arguments, shows_values);
+    undo::declare_by_lines(arguments, by_lines);
+    flags.declare(arguments);
+    source_flags.declare(arguments, "URL",
+                         "take the values from this backup; the revision may then be a time");
     arguments
         .parsed("--undo", "REV",
                 "take back only the changes of this revision, or of several: 7-9,12",
-                undo::Revisions::parse, undone_)
+                undo::Revisions::parse, undone_revisions)
         .excludes("--to")
         .excludes("--from")
         .excludes("--key-file");
   }
   Result<void> check(const GlobalOptions&) const override {
-    if (exact_ && key_.empty()) return failure("the key is empty");
-    if (!undone_.empty()) return {};
-    return has_to_ ? source_.check({to_}) : failure("--to is required");
+    if (exact && given_key.empty()) return failure("the key is empty");
+    if (!undone_revisions.empty()) return {};
+    return has_to ? source_flags.check({to}) : failure("--to is required");
   }
   ExitCode run(const Context& context) const override;
 
- private:
   undo::Selection selection() const {
-    return {key_, exact_       ? undo::Reach::kKey
-                  : is_prefix_ ? undo::Reach::kPrefix
-                               : undo::Reach::kFolder};
+    return {given_key, exact       ? undo::Reach::kKey
+                       : is_prefix ? undo::Reach::kPrefix
+                                   : undo::Reach::kFolder};
   }
   bool is_excluded(std::string_view key) const;
   std::expected<PastKeys, Failure> past_keys(const Context& context) const;
@@ -116,47 +113,47 @@ class RevertVerb final : public Verb {
   std::expected<void, Failure> check_skipped(const ShownRevert& shown,
                                              const Context& context) const;
 
-  std::string key_;
-  backup::Point to_;
-  undo::Revisions undone_;
-  config::Exclusions excluded_;
-  undo::WriteFlags flags_;
-  bool has_to_ = false;
-  bool exact_ = false;
-  bool is_prefix_ = false;
-  bool deletes_ = false;
-  bool dry_run_ = false;
-  bool shows_values_ = false;
-  bool by_lines_ = false;
-  backup::SourceFlags source_;
+  std::string given_key;
+  backup::Point to;
+  undo::Revisions undone_revisions;
+  config::Exclusions excluded;
+  undo::WriteFlags flags;
+  bool has_to = false;
+  bool exact = false;
+  bool is_prefix = false;
+  bool deletes = false;
+  bool dry_run = false;
+  bool shows_values = false;
+  bool by_lines = false;
+  backup::SourceFlags source_flags;
 };
 
 bool RevertVerb::is_excluded(std::string_view key) const {
-  std::string_view rest = key.substr(key_.size());
-  if (rest.starts_with('/') && !key_.ends_with('/')) rest.remove_prefix(1);
-  return excluded_.match(rest);
+  std::string_view rest = key.substr(given_key.size());
+  if (rest.starts_with('/') && !given_key.ends_with('/')) rest.remove_prefix(1);
+  return excluded.match(rest);
 }
 
 std::expected<PastKeys, Failure> RevertVerb::past_keys(const Context& context) const {
-  if (!undone_.empty()) return keys_before_change(context);
-  if (source_.url) return keys_in_backup(context);
-  auto keys = undo::keys_in_cluster(context.client, selection(), to_.revision);
+  if (!undone_revisions.empty()) return keys_before_change(context);
+  if (source_flags.url) return keys_in_backup(context);
+  auto keys = undo::keys_in_cluster(context.client, selection(), to.revision);
   if (!keys) return std::unexpected(keys.error());
   return PastKeys{*std::move(keys)};
 }
 
 std::expected<PastKeys, Failure> RevertVerb::keys_before_change(const Context& context) const {
-  if (source_.cluster_id) {
+  if (source_flags.cluster_id) {
     const raft::ClusterId running = TRY(running_cluster(context.client));
-    if (running != source_.cluster_id) {
+    if (running != source_flags.cluster_id) {
       return std::unexpected(
           Failure{ExitCode::kUsage,
-                  "the change was made in cluster " + hex16(source_.cluster_id->value()) +
+                  "the change was made in cluster " + hex16(source_flags.cluster_id->value()) +
                       ", but the endpoints are of cluster " + hex16(running.value()),
                   "nothing was written; check --endpoints"});
     }
   }
-  auto change = undo::PastChange::read(selection(), undone_, context);
+  auto change = undo::PastChange::read(selection(), undone_revisions, context);
   if (!change) return std::unexpected(change.error());
   auto undone = std::make_unique<const undo::PastChange>(*std::move(change));
   undo::KeysAt keys = undone->replaced();
@@ -164,13 +161,13 @@ std::expected<PastKeys, Failure> RevertVerb::keys_before_change(const Context& c
 }
 
 std::expected<PastKeys, Failure> RevertVerb::keys_in_backup(const Context& context) const {
-  auto source = backup::Source::open(source_, context, to_);
+  auto source = backup::Source::open(source_flags, context, to);
   if (!source) return std::unexpected(source.error());
   const raft::ClusterId running = TRY(running_cluster(context.client));
-  source->prefer(running, to_);
-  const auto replay = source->replay_to(to_);
+  source->prefer(running, to);
+  const auto replay = source->replay_to(to);
   if (!replay) return std::unexpected(replay.error());
-  if (running != replay->cluster_id() && !source_.cluster_id) {
+  if (running != replay->cluster_id() && !source_flags.cluster_id) {
     return std::unexpected(
         Failure{ExitCode::kUsage,
                 "the backup has " + backup::describe_state(*replay) +
@@ -187,7 +184,7 @@ std::expected<PastKeys, Failure> RevertVerb::keys_in_backup(const Context& conte
 void RevertVerb::print_difference(const undo::Difference& difference, Skip skip,
                                   undo::JsonListPrinter& list, const Context& context) const {
   const bool has_values =
-      shows_values_ || by_lines_ || undo::shows_values_unasked(flags_.yes, context.console);
+      shows_values || by_lines || undo::shows_values_unasked(flags.yes, context.console);
   if (context.options.format == OutputFormat::kJson) {
     Json json = difference.json();
     for (const char* side : {"before", "after"}) {
@@ -198,7 +195,7 @@ void RevertVerb::print_difference(const undo::Difference& difference, Skip skip,
     if (skip != Skip::kNone) json["skipped"] = skip_text(skip).name;
     list.add(json);
   } else if (skip == Skip::kNone) {
-    has_values ? undo::print_difference(difference, by_lines_, context)
+    has_values ? undo::print_difference(difference, by_lines, context)
                : undo::print_action(difference, context.console);
   }
 }
@@ -216,7 +213,7 @@ std::expected<ShownRevert, Failure> RevertVerb::show_plan(const Context& context
                                      any_past_key |= version && *version;
                                      return version;
                                    }};
-  ShownRevert shown{{context, flags_, deletes_ || undone != nullptr, past->of_unrelated_cluster}};
+  ShownRevert shown{{context, flags, deletes || undone != nullptr, past->of_unrelated_cluster}};
   undo::JsonListPrinter list(
       context, {{"from_revision", present->revision}, {"to_revision", past->keys.revision}},
       "changes");
@@ -239,9 +236,10 @@ std::expected<ShownRevert, Failure> RevertVerb::show_plan(const Context& context
   if (any_past_key || undone != nullptr) return shown;
   const std::string then = "at revision " + std::to_string(past->keys.revision);
   if (!any_difference) {
-    return std::unexpected(Failure{
-        ExitCode::kNotFound, "found no key of " + in_quotes(key_) + ", neither now nor " + then,
-        is_prefix_ ? "" : "for all keys that begin with it, add --prefix"});
+    return std::unexpected(
+        Failure{ExitCode::kNotFound,
+                "found no key of " + in_quotes(given_key) + ", neither now nor " + then,
+                is_prefix ? "" : "for all keys that begin with it, add --prefix"});
   }
   print_note(
       "none of these keys existed " + then + "; 'anchorctl history' shows when they were written",
@@ -262,7 +260,7 @@ std::expected<void, Failure> RevertVerb::check_skipped(const ShownRevert& shown,
   }
   if (missing.empty()) return {};
   const bool conflicts = shown.skipped.contains(Skip::kChangedSince);
-  return source_.partial.accept(
+  return source_flags.partial.accept(
       {conflicts ? ExitCode::kConditionFailed : ExitCode::kFailed, missing,
        "nothing was written; with that flag, these keys stay as they are"},
       context);
@@ -275,8 +273,9 @@ ExitCode RevertVerb::run(const Context& context) const {
   auto allowed = check_skipped(*shown, context);
   if (allowed) allowed = plan.check_steps();
   if (!allowed) return report(allowed.error(), context);
-  if (plan.size() == 0) print_note("there is nothing to write for " + in_quotes(key_), context);
-  if (plan.size() == 0 || dry_run_) return ExitCode::kOk;
+  if (plan.size() == 0)
+    print_note("there is nothing to write for " + in_quotes(given_key), context);
+  if (plan.size() == 0 || dry_run) return ExitCode::kOk;
   const auto revision = plan.apply();
   if (revision) {
     print_note("reverted " + grouped(plan.size()) + (plan.size() == 1 ? " key" : " keys") +

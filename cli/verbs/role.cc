@@ -34,37 +34,33 @@ AccessRows role_rows(const Json& roles) {
 }
 
 // A verb about one role.
-class RoleVerb : public Verb {
- public:
+struct RoleVerb : Verb {
   void declare(Arguments& arguments) override {
-    arguments.existing_name("ROLE", "the role's name", name_);
+    arguments.existing_name("ROLE", "the role's name", name);
   }
 
- protected:
   std::string target() const {
-    return "/auth/roles/" + (kv::valid_name(name_) ? name_ : io::percent_encoded(name_));
+    return "/auth/roles/" + (kv::valid_name(name) ? name : io::percent_encoded(name));
   }
 
-  std::string name_;
+  std::string name;
 };
 
-class RoleSetVerb final : public RoleVerb {
- public:
-  VerbHelp help() const override {
-    return {"role set", "create a role, or replace all of its permissions",
-            "anchorctl role set app --read app/ --write app/ --read config/\n"
-            "anchorctl role set shard --read a n        the keys from a to before n\n"
-            "anchorctl role set audit --read ''         all keys\n"
-            "anchorctl role set ops --operate --backup"};
-  }
+struct RoleSetVerb final : RoleVerb {
+  static constexpr VerbHelp kHelp{
+      "role set", "create a role, or replace all of its permissions",
+      "anchorctl role set app --read app/ --write app/ --read config/\n"
+      "anchorctl role set shard --read a n        the keys from a to before n\n"
+      "anchorctl role set audit --read ''         all keys\n"
+      "anchorctl role set ops --operate --backup"};
   void declare(Arguments& arguments) override {
     RoleVerb::declare(arguments);
-    arguments.ranges("--read", "allow reading and watching these keys; may be repeated", read_);
-    arguments.ranges("--write", "allow putting and deleting these keys; may be repeated", write_);
-    for (RightFlag& right : rights_) arguments.flag(right.flag, right.help, right.given);
+    arguments.ranges("--read", "allow reading and watching these keys; may be repeated", read);
+    arguments.ranges("--write", "allow putting and deleting these keys; may be repeated", write);
+    for (RightFlag& right : rights) arguments.flag(right.flag, right.help, right.given);
   }
   Result<void> check(const GlobalOptions&) const override {
-    for (const auto* ranges : {&read_, &write_}) {
+    for (const auto* ranges : {&read, &write}) {
       for (const auto& words : *ranges) {
         if (words.size() == 2 && words[0].ends_with('/') && words[1].ends_with('/')) {
           return failure(
@@ -79,18 +75,17 @@ class RoleSetVerb final : public RoleVerb {
     return {};
   }
   ExitCode run(const Context& context) const override {
-    Json role{{"rights", Json::array()}, {"read", encode(read_)}, {"write", encode(write_)}};
-    for (const RightFlag& right : rights_) {
+    Json role{{"rights", Json::array()}, {"read", encode(read)}, {"write", encode(write)}};
+    for (const RightFlag& right : rights) {
       if (right.given) role["rights"].push_back(right.flag + 2);
     }
     const auto answer = change_access(HttpMethod::kPut, target(), role, context);
-    role["name"] = name_;
+    role["name"] = name;
     if (answer) note_surprising_prefixes(context);
     return show_access(answer, context,
                        [&](const Json&) { return role_rows(Json::array({role})); });
   }
 
- private:
   struct RightFlag {
     const char* flag;
     const char* help;
@@ -98,7 +93,7 @@ class RoleSetVerb final : public RoleVerb {
   };
 
   void note_surprising_prefixes(const Context& context) const {
-    for (const auto* ranges : {&read_, &write_}) {
+    for (const auto* ranges : {&read, &write}) {
       for (const auto& words : *ranges) {
         if (words.size() == 1 && words[0].empty())
           print_note("the empty prefix grants all keys", context);
@@ -123,44 +118,38 @@ class RoleSetVerb final : public RoleVerb {
     return list;
   }
 
-  Arguments::Ranges read_;
-  Arguments::Ranges write_;
-  std::array<RightFlag, 4> rights_{
+  Arguments::Ranges read;
+  Arguments::Ranges write;
+  std::array<RightFlag, 4> rights{
       {{"--monitor", "allow reading the status, metrics and events"},
        {"--operate", "allow changing members, leader and settings; includes --monitor"},
        {"--backup", "allow saving backups, which contain all keys and password hashes"},
        {"--root", "allow everything, including changes of users and roles"}}};
 };
 
-class RoleListVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"role list", "show all roles and their permissions", "anchorctl role list"};
-  }
+struct RoleListVerb final : Verb {
+  static constexpr VerbHelp kHelp{"role list", "show all roles and their permissions",
+                                  "anchorctl role list"};
   ExitCode run(const Context& context) const override {
     return show_access(ask_json(context.client, {.target = "/auth/roles"}), context,
                        [](const Json& answer) { return role_rows(list_in(answer, "roles")); });
   }
 };
 
-class RoleShowVerb final : public RoleVerb {
- public:
-  VerbHelp help() const override {
-    return {"role show", "show a role's permissions", "anchorctl role show app"};
-  }
+struct RoleShowVerb final : RoleVerb {
+  static constexpr VerbHelp kHelp{"role show", "show a role's permissions",
+                                  "anchorctl role show app"};
   ExitCode run(const Context& context) const override {
     return show_access(ask_json(context.client, {.target = target()}), context,
                        [](const Json& role) { return role_rows(Json::array({role})); });
   }
 };
 
-class RoleRemoveVerb final : public RoleVerb {
- public:
-  VerbHelp help() const override {
-    return {"role remove", "remove a role, also from its users", "anchorctl role remove app"};
-  }
+struct RoleRemoveVerb final : RoleVerb {
+  static constexpr VerbHelp kHelp{"role remove", "remove a role, also from its users",
+                                  "anchorctl role remove app"};
   ExitCode run(const Context& context) const override {
-    return show_done(change_access(HttpMethod::kDelete, target(), {}, context), "removed " + name_,
+    return show_done(change_access(HttpMethod::kDelete, target(), {}, context), "removed " + name,
                      context);
   }
 };

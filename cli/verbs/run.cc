@@ -166,67 +166,65 @@ class Service {
   std::optional<int> ending_signal_;
 };
 
-class RunVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"run", "run a command with keys as variables, or register it while it runs",
-            "anchorctl run --env shop/ -- ./server      the key shop/db/host is SHOP_DB_HOST\n"
-            "anchorctl run --env shop/ --restart -- ./server    restarts it after changes\n"
-            "anchorctl run --env shop/ --var PGHOST=db/host -- psql\n"
-            "anchorctl run --register services/web/$HOSTNAME=10.0.0.7:80 -- ./server"};
-  }
+struct RunVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "run", "run a command with keys as variables, or register it while it runs",
+      "anchorctl run --env shop/ -- ./server      the key shop/db/host is SHOP_DB_HOST\n"
+      "anchorctl run --env shop/ --restart -- ./server    restarts it after changes\n"
+      "anchorctl run --env shop/ --var PGHOST=db/host -- psql\n"
+      "anchorctl run --register services/web/$HOSTNAME=10.0.0.7:80 -- ./server"};
   void declare(Arguments& arguments) override {
     arguments
         .words("command", "-- COMMAND",
                "the command to run. It gets the signals that anchorctl gets, and anchorctl exits "
                "with its exit code",
-               options_.command)
+               given_options.command)
         .required();
     arguments.parsed("--env", "PREFIX", "make variables of the keys under PREFIX/",
-                     config::parse_folder_prefix, options_.variables.key_prefix);
+                     config::parse_folder_prefix, given_options.variables.key_prefix);
     arguments.text("--var-prefix", "NAME",
                    "begin the variables' names with NAME_ (default: PREFIX in upper case)",
-                   name_prefix_);
+                   name_prefix);
     arguments.texts("--var", "NAME[=KEY]",
                     "set NAME to the key PREFIX/KEY; repeatable. Other keys then need --var-prefix",
-                    named_);
-    arguments.flag("--restart", "restart the command when its variables change", options_.restarts);
-    config::declare_settle_time(arguments, options_.settle_time);
+                    given_names);
+    arguments.flag("--restart", "restart the command when its variables change",
+                   given_options.restarts);
+    config::declare_settle_time(arguments, given_options.settle_time);
     arguments.duration("--grace", "the time between SIGTERM and SIGKILL (default 10s)",
-                       {.most = std::chrono::hours(1)}, options_.grace);
+                       {.most = std::chrono::hours(1)}, given_options.grace);
     arguments.flag("--allow-empty", "run the command even if PREFIX has no keys",
-                   options_.variables.allows_empty);
+                   given_options.variables.allows_empty);
     arguments.flag("--allow-partial", "run the command even if some keys cannot be variables",
-                   options_.allows_partial);
+                   given_options.allows_partial);
     arguments.texts("--register", "KEY=VALUE",
-                    "keep this key for as long as the command runs; repeatable", registered_);
+                    "keep this key for as long as the command runs; repeatable", registered);
     arguments.duration("--ttl", "time until the key expires if this machine fails (default 10s)",
-                       {.least = kv::kLeaseTtlLeast}, options_.ttl);
-    arguments.flag("--pass-credentials", kPassCredentialsHelp, options_.passes_credentials);
+                       {.least = kv::kLeaseTtlLeast}, given_options.ttl);
+    arguments.flag("--pass-credentials", kPassCredentialsHelp, given_options.passes_credentials);
   }
   Result<void> check(const GlobalOptions&) const override {
     const auto options = service_options();
     return options ? Result<void>() : std::unexpected(options.error());
   }
   ExitCode run(const Context& context) const override {
-    const ServiceOptions options = service_options().value_or(options_);
+    const ServiceOptions options = service_options().value_or(given_options);
     Wrapper wrapper(context.console.out, context.console.error);
     const auto code = Service(options, wrapper, context).run();
     return code ? static_cast<ExitCode>(*code) : report(code.error(), context);
   }
 
- private:
   Result<ServiceOptions> service_options() const;
   Result<void> add_names(config::VariableRules& rules) const;
 
-  ServiceOptions options_;
-  std::optional<std::string> name_prefix_;
-  std::vector<std::string> named_;
-  std::vector<std::string> registered_;
+  ServiceOptions given_options;
+  std::optional<std::string> name_prefix;
+  std::vector<std::string> given_names;
+  std::vector<std::string> registered;
 };
 
 Result<void> RunVerb::add_names(config::VariableRules& rules) const {
-  for (const std::string& text : named_) {
+  for (const std::string& text : given_names) {
     const std::size_t equals = text.find('=');
     const std::string name = text.substr(0, equals);
     const std::string key = equals == std::string::npos ? name : text.substr(equals + 1);
@@ -235,25 +233,25 @@ Result<void> RunVerb::add_names(config::VariableRules& rules) const {
     if (!rules.named.emplace(name, key).second)
       return failure("--var: " + name + " is given twice");
   }
-  if (!name_prefix_ && !named_.empty()) return {};
+  if (!name_prefix && !given_names.empty()) return {};
   const std::string_view path = rules.key_prefix;
-  rules.name_prefix = name_prefix_.value_or(
+  rules.name_prefix = name_prefix.value_or(
       config::variable_part(path.substr(std::min(path.find_first_not_of('/'), path.size())))
           .value_or(""));
   if (!config::is_variable_name(rules.name_prefix)) {
-    return failure(in_quotes(name_prefix_.value_or(rules.key_prefix)) +
+    return failure(in_quotes(name_prefix.value_or(rules.key_prefix)) +
                    " cannot begin the name of a variable; give --var-prefix a name such as APP");
   }
   if (!rules.name_prefix.ends_with('_')) rules.name_prefix += '_';
   // Keys would choose the servers and the credentials of an anchorctl that the command runs.
-  if (!name_prefix_ && rules.name_prefix.starts_with("ANCHOR_"))
+  if (!name_prefix && rules.name_prefix.starts_with("ANCHOR_"))
     return failure("variables that begin with ANCHOR_ are anchor's own; give --var-prefix");
   return {};
 }
 
 Result<ServiceOptions> RunVerb::service_options() const {
-  ServiceOptions options = options_;
-  for (const std::string& text : registered_) {
+  ServiceOptions options = given_options;
+  for (const std::string& text : registered) {
     const std::size_t equals = text.find('=');
     const std::string key = text.substr(0, equals);
     if (equals == std::string::npos || !kv::valid_key(key))
@@ -270,9 +268,9 @@ Result<ServiceOptions> RunVerb::service_options() const {
   if (!options.variables.key_prefix.empty()) {
     if (const auto named = add_names(options.variables); !named)
       return std::unexpected(named.error());
-  } else if (name_prefix_ || !named_.empty() || options.restarts) {
+  } else if (name_prefix || !given_names.empty() || options.restarts) {
     return failure("--var, --var-prefix and --restart require --env PREFIX");
-  } else if (registered_.empty()) {
+  } else if (registered.empty()) {
     return failure("give --env PREFIX, --register KEY=VALUE, or both");
   }
   return options;

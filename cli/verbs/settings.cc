@@ -55,18 +55,15 @@ bool accepts_raise(const Json& changes, const Context& context) {
          confirmed("Raise the level? That cannot be undone.", context.console);
 }
 
-class SettingsVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"settings", "show the cluster's settings, or change some",
-            "anchorctl settings\n"
-            "anchorctl settings quota_bytes=10GiB session_ttl_ms=5m"};
-  }
+struct SettingsVerb final : Verb {
+  static constexpr VerbHelp kHelp{"settings", "show the cluster's settings, or change some",
+                                  "anchorctl settings\n"
+                                  "anchorctl settings quota_bytes=10GiB session_ttl_ms=5m"};
   void declare(Arguments& arguments) override {
     arguments.words("settings", "NAME=VALUE", "the settings to change (default: show all settings)",
-                    words_);
-    arguments.flag("--force", "switch compression off although the data may not fit", force_);
-    stale_.declare(arguments, kOwnStateHelp);
+                    words);
+    arguments.flag("--force", "switch compression off although the data may not fit", force);
+    stale.declare(arguments, kOwnStateHelp);
   }
   Result<void> check(const GlobalOptions&) const override {
     const auto changes = parse();
@@ -81,12 +78,12 @@ class SettingsVerb final : public Verb {
     }
     const std::string body = parse()->dump(-1, ' ', false, Json::error_handler_t::replace);
     HttpRequestOut request{.target = "/settings"};
-    if (words_.empty()) {
-      if (const auto current = await_current_state(stale_, context); !current)
+    if (words.empty()) {
+      if (const auto current = await_current_state(stale, context); !current)
         return report(current.error(), context);
     } else {
       request.method = io::HttpMethod::kPut;
-      if (force_) request.target += "?force=true";
+      if (force) request.target += "?force=true";
       request.headers = {"Content-Type: application/json"};
       request.body = as_bytes(body);
       request.harmless_twice = true;  // the request states the new values, not differences
@@ -95,7 +92,7 @@ class SettingsVerb final : public Verb {
     if (!answer) {
       Failure failed = answer.error();
       // A server of version 0.5.0 takes a level that it lacks for a wrong value.
-      if (failed.code == ExitCode::kUsage && words_.size() == 1 &&
+      if (failed.code == ExitCode::kUsage && words.size() == 1 &&
           parse()->contains("feature_level"))
         failed.hint = "all members must support the level; 'anchorctl status' shows their versions";
       return report(failed, context);
@@ -112,35 +109,31 @@ class SettingsVerb final : public Verb {
     return ExitCode::kOk;
   }
 
- private:
   Result<Json> parse() const {
     Json settings = Json::object();
-    for (const std::string& word : words_) {
+    for (const std::string& word : words) {
       const auto added = add_setting(word, settings);
       if (!added) return std::unexpected(added.error());
     }
     return settings;
   }
 
-  std::vector<std::string> words_;
-  bool force_ = false;
-  Allowance stale_ = Allowance::stale();
+  std::vector<std::string> words;
+  bool force = false;
+  Allowance stale = Allowance::stale();
 };
 
-class CompactVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {
-        "compact", "drop the history before a revision, and print the current revision",
-        "anchorctl compact 5000                     revision 5000 and later ones stay readable"};
-  }
+struct CompactVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "compact", "drop the history before a revision, and print the current revision",
+      "anchorctl compact 5000                     revision 5000 and later ones stay readable"};
   void declare(Arguments& arguments) override {
-    arguments.number("revision", "the oldest revision to keep", {.low = 1}, revision_).required();
+    arguments.number("revision", "the oldest revision to keep", {.low = 1}, revision).required();
   }
   ExitCode run(const Context& context) const override {
     const auto answer =
         ask_json(context.client, {.method = io::HttpMethod::kPost,
-                                  .target = Target("/compact").add("revision", revision_).text(),
+                                  .target = Target("/compact").add("revision", revision).text(),
                                   .harmless_twice = true});
     if (!answer) return report(answer.error(), context);
     if (context.options.format == OutputFormat::kJson) {
@@ -151,8 +144,7 @@ class CompactVerb final : public Verb {
     return ExitCode::kOk;
   }
 
- private:
-  std::uint64_t revision_ = 0;
+  std::uint64_t revision = 0;
 };
 
 }  // namespace

@@ -90,38 +90,35 @@ void print_snapshot(const storage::Snapshot& snapshot, const Context& context) {
   print_table(rows, context);
 }
 
-class SaveVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"snapshot save", "save all data in a file, and verify it",
-            "anchorctl snapshot save anchor.snap        prints revision, bytes and digest\n"
-            "anchorctl snapshot save - | zstd > anchor.snap.zst\n"
-            "anchorctl snapshot save backup-$(date +%F).snap --endpoints db2:8001"};
-  }
+struct SaveVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "snapshot save", "save all data in a file, and verify it",
+      "anchorctl snapshot save anchor.snap        prints revision, bytes and digest\n"
+      "anchorctl snapshot save - | zstd > anchor.snap.zst\n"
+      "anchorctl snapshot save backup-$(date +%F).snap --endpoints db2:8001"};
   void declare(Arguments& arguments) override {
     arguments
         .text("file", "FILE|-",
-              "the file, which is replaced only if all data was saved. -: standard output", path_)
+              "the file, which is replaced only if all data was saved. -: standard output", path)
         .required();
-    stale_.declare(arguments, "without a quorum, save data that may lack acknowledged writes");
+    stale.declare(arguments, "without a quorum, save data that may lack acknowledged writes");
   }
   Result<void> check(const GlobalOptions&) const override {
-    return path_.empty() ? failure("the name of the file is empty") : Result<void>();
+    return path.empty() ? failure("the name of the file is empty") : Result<void>();
   }
   ExitCode run(const Context& context) const override;
 
- private:
-  std::string path_;
-  Allowance stale_ = Allowance::stale();
+  std::string path;
+  Allowance stale = Allowance::stale();
 };
 
 ExitCode SaveVerb::run(const Context& context) const {
-  const bool to_output = is_standard_output(path_);
+  const bool to_output = is_standard_output(path);
   if (to_output && context.console.out_is_terminal)
     return report(snapshot_on_terminal("name a file"), context);
-  auto sink = Sink::open(path_, to_output, context.console);
+  auto sink = Sink::open(path, to_output, context.console);
   if (!sink) return report(sink.error(), context);
-  const auto saved = download_backup(*sink, stale_, context);
+  const auto saved = download_backup(*sink, stale, context);
   if (!saved) return report(saved.error(), context);
   // If the snapshot goes to standard output, the summary goes to standard error.
   const Console& given = context.console;
@@ -131,63 +128,57 @@ ExitCode SaveVerb::run(const Context& context) const {
   return ExitCode::kOk;
 }
 
-class InspectVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {
-        "snapshot inspect", "verify a snapshot file, and describe its content",
-        "anchorctl snapshot inspect anchor.snap     needs no server; exits 10 if it is damaged\n"
-        "anchorctl snapshot inspect anchor.snap.zst    reads gzip and zstd"};
-  }
+struct InspectVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "snapshot inspect", "verify a snapshot file, and describe its content",
+      "anchorctl snapshot inspect anchor.snap     needs no server; exits 10 if it is damaged\n"
+      "anchorctl snapshot inspect anchor.snap.zst    reads gzip and zstd"};
   void declare(Arguments& arguments) override {
-    arguments.text("file", "FILE|-", "the file; -: read it from standard input", path_).required();
+    arguments.text("file", "FILE|-", "the file; -: read it from standard input", path).required();
   }
   bool asks_servers() const override { return false; }
   ExitCode run(const Context& context) const override;
 
- private:
-  std::string path_;
+  std::string path;
 };
 
 ExitCode InspectVerb::run(const Context& context) const {
-  const auto snapshot = load_snapshot(path_, context);
+  const auto snapshot = load_snapshot(path, context);
   if (!snapshot) return report(snapshot.error(), context);
   print_snapshot(*snapshot, context);
   return ExitCode::kOk;
 }
 
-class RestoreVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"snapshot restore", "write the data directory of a new cluster from a snapshot file",
-            "anchorctl snapshot restore anchor.snap --dir data --id node1 --advertise db1:9001"};
-  }
+struct RestoreVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "snapshot restore", "write the data directory of a new cluster from a snapshot file",
+      "anchorctl snapshot restore anchor.snap --dir data --id node1 --advertise db1:9001"};
   void declare(Arguments& arguments) override {
-    arguments.text("file", "FILE|-", "the file; -: read it from standard input", path_).required();
+    arguments.text("file", "FILE|-", "the file; -: read it from standard input", path).required();
     arguments
-        .text("--dir", "DIR", "the new data directory; must be empty or absent", cluster_.directory)
+        .text("--dir", "DIR", "the new data directory; must be empty or absent",
+              new_cluster.directory)
         .required();
-    cluster_.declare_member(arguments);
-    cluster_.declare_revision_gap(arguments);
+    new_cluster.declare_member(arguments);
+    new_cluster.declare_revision_gap(arguments);
   }
-  Result<void> check(const GlobalOptions&) const override { return cluster_.check(); }
+  Result<void> check(const GlobalOptions&) const override { return new_cluster.check(); }
   bool asks_servers() const override { return false; }
   ExitCode run(const Context& context) const override {
-    if (const auto vacant = check_vacant(cluster_.directory); !vacant)
+    if (const auto vacant = check_vacant(new_cluster.directory); !vacant)
       return report(vacant.error(), context);
-    auto snapshot = load_snapshot(path_, context);
+    auto snapshot = load_snapshot(path, context);
     if (!snapshot) return report(snapshot.error(), context);
     const auto written =
-        cluster_.write(std::move(snapshot->store),
-                       Predecessor{snapshot->meta.cluster_id, snapshot->meta.configuration});
+        new_cluster.write(std::move(snapshot->store),
+                          Predecessor{snapshot->meta.cluster_id, snapshot->meta.configuration});
     if (!written) return report(written.error(), context);
     print_new_cluster(*written, context);
     return ExitCode::kOk;
   }
 
- private:
-  std::string path_;
-  NewCluster cluster_;
+  std::string path;
+  NewCluster new_cluster;
 };
 
 }  // namespace

@@ -40,39 +40,37 @@ std::string describe_blocked(const SyncPlan& plan) {
   return "cannot publish the files whose keys belong to leases or locks: " + plan.blocked.text();
 }
 
-class SyncVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"sync", "make the keys under a prefix equal to the files of a folder",
-            "anchorctl sync conf web/                   shows the difference, and asks\n"
-            "anchorctl sync conf web/ --yes --exclude '*.md'\n"
-            "anchorctl sync conf web/ --check           writes nothing; exits 4 if they differ"};
-  }
+struct SyncVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "sync", "make the keys under a prefix equal to the files of a folder",
+      "anchorctl sync conf web/                   shows the difference, and asks\n"
+      "anchorctl sync conf web/ --yes --exclude '*.md'\n"
+      "anchorctl sync conf web/ --check           writes nothing; exits 4 if they differ"};
   void declare(Arguments& arguments) override {
-    arguments.text("folder", "DIR", "the folder, without .git and what git ignores", folder_)
+    arguments.text("folder", "DIR", "the folder, without .git and what git ignores", folder)
         .required();
     arguments
         .parsed("prefix", "PREFIX", "the file DIR/a/b is the key PREFIX/a/b",
-                config::parse_folder_prefix, prefix_)
+                config::parse_folder_prefix, prefix)
         .required();
-    excluded_.declare(
-        arguments, "leave these files and keys alone, such as '*.md' or 'notes/old'; repeatable");
-    flags_.declare(arguments);
-    arguments.flag("--check", "write nothing, and exit with 4 if the keys differ", only_checks_)
+    excluded.declare(arguments,
+                     "leave these files and keys alone, such as '*.md' or 'notes/old'; repeatable");
+    flags.declare(arguments);
+    arguments.flag("--check", "write nothing, and exit with 4 if the keys differ", only_checks)
         .excludes("--yes");
-    undo::declare_show_values(arguments, shows_values_);
-    config::declare_all_files(arguments, all_files_);
+    undo::declare_show_values(arguments, shows_values);
+    config::declare_all_files(arguments, all_files);
     arguments.flag("--allow-empty", "allow a folder without files to delete its keys",
-                   allows_empty_);
-    partial_.declare(arguments,
-                     "write the rest if the checkout is incomplete, or a key has a lease");
+                   allows_empty);
+    partial.declare(arguments,
+                    "write the rest if the checkout is incomplete, or a key has a lease");
   }
   Result<void> check(const GlobalOptions&) const override {
-    if (folder_.empty()) return failure("the name of the folder is empty; is a variable not set?");
+    if (folder.empty()) return failure("the name of the folder is empty; is a variable not set?");
     // A shell completes a path with the folder's name, and such a pattern would exclude nothing.
-    const std::string start = folder_.ends_with('/') ? folder_ : folder_ + "/";
+    const std::string start = folder.ends_with('/') ? folder : folder + "/";
     std::error_code unknown;
-    for (const std::string& pattern : excluded_.given()) {
+    for (const std::string& pattern : excluded.given()) {
       if (pattern.starts_with(start) && start != "./" &&
           (start.starts_with('/') || !std::filesystem::exists(start + start, unknown))) {
         return failure("--exclude: patterns begin inside the folder; write " +
@@ -83,7 +81,6 @@ class SyncVerb final : public Verb {
   }
   ExitCode run(const Context& context) const override;
 
- private:
   // Makes the plan, and shows it.
   std::expected<SyncPlan, Failure> show_plan(const config::SourceFolder& source,
                                              const Context& context) const;
@@ -93,19 +90,19 @@ class SyncVerb final : public Verb {
   // `revision` is that of the write; zero if there was none.
   void print_result(const SyncPlan& plan, std::uint64_t revision, const Context& context) const;
 
-  std::string folder_;
-  std::string prefix_;
-  config::Exclusions excluded_;
-  undo::WriteFlags flags_;
-  Allowance partial_ = Allowance::partial();
-  bool only_checks_ = false;
-  bool shows_values_ = false;
-  bool all_files_ = false;
-  bool allows_empty_ = false;
+  std::string folder;
+  std::string prefix;
+  config::Exclusions excluded;
+  undo::WriteFlags flags;
+  Allowance partial = Allowance::partial();
+  bool only_checks = false;
+  bool shows_values = false;
+  bool all_files = false;
+  bool allows_empty = false;
 };
 
 void SyncVerb::print_difference(const undo::Difference& difference, const Context& context) const {
-  const bool has_values = shows_values_ || undo::shows_values_unasked(flags_.yes, context.console);
+  const bool has_values = shows_values || undo::shows_values_unasked(flags.yes, context.console);
   if (context.options.format == OutputFormat::kJson) {
     Json line{{"action", difference.action()}};
     io::put_bytes(line, "key", "key_encoding", difference.key());
@@ -123,19 +120,19 @@ void SyncVerb::print_difference(const undo::Difference& difference, const Contex
 
 std::expected<SyncPlan, Failure> SyncVerb::show_plan(const config::SourceFolder& source,
                                                      const Context& context) const {
-  const auto present = undo::keys_in_cluster(context.client, {prefix_}, std::nullopt);
+  const auto present = undo::keys_in_cluster(context.client, {prefix}, std::nullopt);
   if (!present) return std::unexpected(present.error());
-  SyncPlan plan{undo::WritePlan(context, flags_), present->revision};
+  SyncPlan plan{undo::WritePlan(context, flags), present->revision};
   const FolderScan& scan = source.scan;
   undo::KeyTally kept;
   const auto take = [&](const undo::Difference& difference) -> std::expected<void, Failure> {
     const std::string& key = difference.key();
-    const std::string path = key.substr(prefix_.size());
+    const std::string path = key.substr(prefix.size());
     const auto is_in = [&](const auto& paths) {
       return find_at_or_above(paths, path) != paths.end();
     };
-    if (excluded_.match(path) || is_in(scan.gaps)) return {};
-    if (is_in(scan.left_out) && config::warn_if_published(folder_, path, key, context)) return {};
+    if (excluded.match(path) || is_in(scan.gaps)) return {};
+    if (is_in(scan.left_out) && config::warn_if_published(folder, path, key, context)) return {};
     if ((difference.before && difference.before->lease != 0) || Locks::name_of(key)) {
       (difference.after ? plan.blocked : kept).add(key);
       return {};
@@ -158,15 +155,15 @@ std::expected<SyncPlan, Failure> SyncVerb::show_plan(const config::SourceFolder&
 std::expected<void, Failure> SyncVerb::check_plan(const SyncPlan& plan, const FileValues& files,
                                                   const Context& context) const {
   if (plan.blocked.count() > 0) {
-    auto accepted = partial_.accept(
-        {ExitCode::kFailed, describe_blocked(plan), "nothing was written"}, context);
+    auto accepted =
+        partial.accept({ExitCode::kFailed, describe_blocked(plan), "nothing was written"}, context);
     if (!accepted) return accepted;
   }
-  if (allows_empty_) return {};
+  if (allows_empty) return {};
   if (plan.deleted > 0 && std::ranges::all_of(files | std::views::keys, is_placeholder)) {
     return std::unexpected(Failure{
         ExitCode::kUsage,
-        folder_ + " has no files to publish, so all keys would be deleted; nothing was written",
+        folder + " has no files to publish, so all keys would be deleted; nothing was written",
         "check the folder and --exclude, or add --allow-empty"});
   }
   if (plan.emptied.count() > 0) {
@@ -197,23 +194,23 @@ void SyncVerb::print_result(const SyncPlan& plan, std::uint64_t revision,
 }
 
 ExitCode SyncVerb::run(const Context& context) const {
-  const auto source = config::read_source_folder(folder_, prefix_, excluded_, all_files_);
+  const auto source = config::read_source_folder(folder, prefix, excluded, all_files);
   if (!source) return report(source.error(), context);
   std::vector<std::string> gaps;
   for (const auto& [path, gap] : source->scan.gaps) gaps.push_back(describe_gap(path, gap));
-  if (const auto whole = config::accept_gaps(gaps, partial_, context); !whole)
+  if (const auto whole = config::accept_gaps(gaps, partial, context); !whole)
     return report(whole.error(), context);
   config::note_left_out(source->scan, context);
   auto plan = show_plan(*source, context);
   if (!plan) return report(plan.error(), context);
-  if (only_checks_) {
+  if (only_checks) {
     print_result(*plan, 0, context);
     const std::uint64_t count = plan->writes.size() + plan->blocked.count();
     if (count == 0) return ExitCode::kOk;
     if (plan->blocked.count() > 0) print_warning(describe_blocked(*plan), context);
     return report({ExitCode::kConditionFailed,
                    grouped(count) + (count == 1 ? " key differs" : " keys differ") + " from " +
-                       folder_ + " at revision " + std::to_string(plan->revision)},
+                       folder + " at revision " + std::to_string(plan->revision)},
                   context);
   }
   if (const auto allowed = check_plan(*plan, source->files, context); !allowed)
@@ -222,7 +219,7 @@ ExitCode SyncVerb::run(const Context& context) const {
   if (revision) print_result(*plan, *revision, context);
   context.console.out.flush();
   const ExitCode code = revision ? ExitCode::kOk : report(revision.error(), context);
-  plan->writes.print_undo({prefix_});
+  plan->writes.print_undo({prefix});
   return code;
 }
 

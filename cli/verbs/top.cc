@@ -28,20 +28,18 @@ std::string missing_servers(const top::Model& model) {
   return names.empty() ? "" : "the state of these servers is missing: " + names;
 }
 
-class TopVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"top", "show the state of the cluster on a live screen, and manage it",
-            "anchorctl top                              ? shows the keys\n"
-            "anchorctl top --once                       prints the screen once\n"
-            "anchorctl top -o json --interval 10s       a JSON object every ten seconds"};
-  }
+struct TopVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "top", "show the state of the cluster on a live screen, and manage it",
+      "anchorctl top                              ? shows the keys\n"
+      "anchorctl top --once                       prints the screen once\n"
+      "anchorctl top -o json --interval 10s       a JSON object every ten seconds"};
   void declare(Arguments& arguments) override {
-    arguments.flag("--once", "print the present state and exit", once_);
-    partial_.declare(arguments, "with --once: exit with 0 although some servers do not answer");
-    arguments.flag("--read-only", "disable commands, and keys that change the cluster", read_only_);
+    arguments.flag("--once", "print the present state and exit", once);
+    partial.declare(arguments, "with --once: exit with 0 although some servers do not answer");
+    arguments.flag("--read-only", "disable commands, and keys that change the cluster", read_only);
     arguments.duration("--interval", "how often to ask every node (default 1s)", {.least = 100ms},
-                       interval_);
+                       interval);
   }
   Result<void> check(const GlobalOptions& options) const override {
     if (options.format == OutputFormat::kRaw) return failure("top does not support -o raw");
@@ -49,11 +47,10 @@ class TopVerb final : public Verb {
   }
   ExitCode run(const Context& context) const override;
 
- private:
-  bool once_ = false;
-  bool read_only_ = false;
-  Duration interval_ = 1s;
-  Allowance partial_ = Allowance::partial();
+  bool once = false;
+  bool read_only = false;
+  Duration interval = 1s;
+  Allowance partial = Allowance::partial();
 };
 
 // Shows the current state of the cluster: interactively on a terminal, otherwise as lines.
@@ -61,15 +58,15 @@ ExitCode TopVerb::run(const Context& context) const {
   const GlobalOptions& options = context.options;
   const Console& console = context.console;
   top::Model model{.cluster = top::Cluster(options.endpoints, options.security.explicit_scheme())};
-  model.view.read_only = read_only_;
-  model.view.interval = interval_;
+  model.view.read_only = read_only;
+  model.view.interval = interval;
   const bool color = console.color && !options.no_color;
-  if (once_) {
+  if (once) {
     const bool terminal = console.out_is_terminal;
     model.view.size = {size_in_environment("LINES", 30), size_in_environment("COLUMNS", 100)};
     const top::Caps caps{.unicode = terminal && top::locale_is_utf8(), .color = terminal && color};
     const ExitCode code = top::print_once(model, caps, context);
-    return code == ExitCode::kOk ? exit_code_for(missing_servers(model), partial_, context) : code;
+    return code == ExitCode::kOk ? exit_code_for(missing_servers(model), partial, context) : code;
   }
   const bool screen =
       console.in_is_terminal && console.out_is_terminal && options.format == OutputFormat::kTable;

@@ -55,27 +55,24 @@ std::string shortened_gets(const std::string& body, const char* branch, const Js
   return "the transaction was carried out, but its answer has no room for all keys of " + names;
 }
 
-class TransactionVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"txn", "compare, read and write several keys in one transaction",
-            "anchorctl txn -f move.json                 the file has the JSON of POST /txn\n"
-            "anchorctl txn -f - < move.json             exits 4 if a comparison does not hold"};
-  }
+struct TransactionVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "txn", "compare, read and write several keys in one transaction",
+      "anchorctl txn -f move.json                 the file has the JSON of POST /txn\n"
+      "anchorctl txn -f - < move.json             exits 4 if a comparison does not hold"};
   void declare(Arguments& arguments) override {
-    arguments.text("-f,--file", "FILE|-", "the transaction; -: read it from standard input", file_)
+    arguments.text("-f,--file", "FILE|-", "the transaction; -: read it from standard input", file)
         .required();
-    partial_.declare(arguments, "exit with 0 although a get has more keys than the answer holds");
+    partial.declare(arguments, "exit with 0 although a get has more keys than the answer holds");
   }
   ExitCode run(const Context& context) const override;
 
- private:
-  std::string file_;
-  Allowance partial_ = Allowance::partial();
+  std::string file;
+  Allowance partial = Allowance::partial();
 };
 
 ExitCode TransactionVerb::run(const Context& context) const {
-  const auto body = read_input(file_, context.console);
+  const auto body = read_input(file, context.console);
   if (!body) return report(body.error(), context);
   const auto reply = send_transaction(context.client, *body);
   if (!reply) return report(reply.error(), context);
@@ -94,7 +91,7 @@ ExitCode TransactionVerb::run(const Context& context) const {
   }
   const bool holds = answer->value("succeeded", Json(false)) == true;
   const std::string lack = shortened_gets(*body, holds ? "success" : "failure", *answer);
-  if (holds) return exit_code_for(lack, partial_, context);
+  if (holds) return exit_code_for(lack, partial, context);
   if (!lack.empty()) print_warning(lack, context);
   return report({ExitCode::kConditionFailed, "a comparison does not hold",
                  "the operations of 'failure' were carried out"},

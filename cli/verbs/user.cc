@@ -98,146 +98,129 @@ ExitCode print_token(const AccessAnswer& answer, const Context& context) {
 }
 
 // A verb about one user.
-class UserVerb : public Verb {
- public:
+struct UserVerb : Verb {
   void declare(Arguments& arguments) override {
-    arguments.existing_name("USER", "the user's name", name_);
+    arguments.existing_name("USER", "the user's name", name);
   }
 
- protected:
   std::string target() const {
-    return "/auth/users/" + (kv::valid_user_name(name_) ? name_ : io::percent_encoded(name_));
+    return "/auth/users/" + (kv::valid_user_name(name) ? name : io::percent_encoded(name));
   }
 
   ExitCode show_token(AccessAnswer answer, const Context& context) const {
     if (!answer && answer.error().code == ExitCode::kUnknown) {
-      answer.error().hint = "check with 'anchorctl user show " + shell_word(name_) +
+      answer.error().hint = "check with 'anchorctl user show " + shell_word(name) +
                             "'. A lost token cannot be shown: 'anchorctl user token " +
-                            shell_word(name_) +
+                            shell_word(name) +
                             " --add' creates another, and --revoke ID removes the lost one";
     }
     return print_token(answer, context);
   }
 
-  std::string name_;
+  std::string name;
 };
 
-class UserAddVerb final : public UserVerb {
- public:
-  VerbHelp help() const override {
-    return {
-        "user add", "add a user, and print its token",
-        "anchorctl user add shop --role app,reports\n"
-        "anchorctl user add anna --role ops --password      with a password instead of a token\n"
-        "anchorctl user add deploy --role app --no-token    for a client certificate"};
-  }
+struct UserAddVerb final : UserVerb {
+  static constexpr VerbHelp kHelp{
+      "user add", "add a user, and print its token",
+      "anchorctl user add shop --role app,reports\n"
+      "anchorctl user add anna --role ops --password      with a password instead of a token\n"
+      "anchorctl user add deploy --role app --no-token    for a client certificate"};
   void declare(Arguments& arguments) override {
-    arguments.user_name("NAME", "the new user's name", name_);
-    fields_.declare(arguments);
-    arguments.flag("--no-token", "create no token, for a user with a client certificate",
-                   no_token_);
+    arguments.user_name("NAME", "the new user's name", name);
+    given_fields.declare(arguments);
+    arguments.flag("--no-token", "create no token, for a user with a client certificate", no_token);
   }
   ExitCode run(const Context& context) const override {
-    auto fields = fields_.read(name_, context.console);
+    auto fields = given_fields.read(name, context.console);
     if (!fields) return report(fields.error(), context);
-    const bool with_token = !no_token_ && !fields_.sets_password();
+    const bool with_token = !no_token && !given_fields.sets_password();
     (*fields)["token"] = with_token;
     const auto answer = change_access(HttpMethod::kPost, target(), *fields, context);
-    return with_token ? show_token(answer, context) : show_done(answer, "added " + name_, context);
+    return with_token ? show_token(answer, context) : show_done(answer, "added " + name, context);
   }
 
- private:
-  UserFields fields_;
-  bool no_token_ = false;
+  UserFields given_fields;
+  bool no_token = false;
 };
 
-class UserSetVerb final : public UserVerb {
- public:
-  VerbHelp help() const override {
-    return {"user set", "replace a user's roles or password",
-            "anchorctl user set shop --role app,reports\n"
-            "anchorctl user set anna --password"};
-  }
+struct UserSetVerb final : UserVerb {
+  static constexpr VerbHelp kHelp{"user set", "replace a user's roles or password",
+                                  "anchorctl user set shop --role app,reports\n"
+                                  "anchorctl user set anna --password"};
   void declare(Arguments& arguments) override {
     UserVerb::declare(arguments);
-    fields_.declare(arguments);
-    arguments.flag("--no-password", "remove the user's password", no_password_)
+    given_fields.declare(arguments);
+    arguments.flag("--no-password", "remove the user's password", no_password)
         .excludes("--password")
         .excludes("--password-file");
   }
   Result<void> check(const GlobalOptions&) const override {
-    if (fields_.sets_roles || fields_.sets_password() || no_password_) return {};
+    if (given_fields.sets_roles || given_fields.sets_password() || no_password) return {};
     return failure("nothing to change: use --role, --password, --password-file or --no-password");
   }
   ExitCode run(const Context& context) const override {
-    auto fields = fields_.read(name_, context.console);
+    auto fields = given_fields.read(name, context.console);
     if (!fields) return report(fields.error(), context);
-    if (no_password_) (*fields)["remove_password"] = true;
-    return show_done(change_access(HttpMethod::kPut, target(), *fields, context),
-                     "changed " + name_, context);
+    if (no_password) (*fields)["remove_password"] = true;
+    return show_done(change_access(HttpMethod::kPut, target(), *fields, context), "changed " + name,
+                     context);
   }
 
- private:
-  UserFields fields_;
-  bool no_password_ = false;
+  UserFields given_fields;
+  bool no_password = false;
 };
 
-class UserTokenVerb final : public UserVerb {
- public:
-  VerbHelp help() const override {
-    return {"user token", "add or revoke a token of a user",
-            "anchorctl user token shop --add            the old tokens stay valid\n"
-            "anchorctl user token shop --revoke 4"};
-  }
+struct UserTokenVerb final : UserVerb {
+  static constexpr VerbHelp kHelp{
+      "user token", "add or revoke a token of a user",
+      "anchorctl user token shop --add            the old tokens stay valid\n"
+      "anchorctl user token shop --revoke 4"};
   void declare(Arguments& arguments) override {
     UserVerb::declare(arguments);
-    arguments.flag("--add", "create a token and print it", add_);
-    arguments.text("--revoke", "N", "revoke the token with this id", revoke_).excludes("--add");
+    arguments.flag("--add", "create a token and print it", add);
+    arguments.text("--revoke", "N", "revoke the token with this id", revoke).excludes("--add");
   }
   Result<void> check(const GlobalOptions&) const override {
-    if (!add_ && !revoke_) return failure("use --add or --revoke ID");
-    if (add_ || parse_number(*revoke_)) return {};
+    if (!add && !revoke) return failure("use --add or --revoke ID");
+    if (add || parse_number(*revoke)) return {};
     // The value is not shown, because it may be the token itself.
     return failure("--revoke takes the token's id, a number that 'anchorctl user list' shows");
   }
   ExitCode run(const Context& context) const override {
     const std::string tokens = target() + "/tokens";
-    if (add_) return show_token(change_access(HttpMethod::kPost, tokens, {}, context), context);
-    return show_done(change_access(HttpMethod::kDelete, tokens + "/" + *revoke_, {}, context),
-                     "revoked token " + *revoke_ + " of " + name_, context);
+    if (add) return show_token(change_access(HttpMethod::kPost, tokens, {}, context), context);
+    return show_done(change_access(HttpMethod::kDelete, tokens + "/" + *revoke, {}, context),
+                     "revoked token " + *revoke + " of " + name, context);
   }
 
- private:
-  bool add_ = false;
-  std::optional<std::string> revoke_;
+  bool add = false;
+  std::optional<std::string> revoke;
 };
 
-class UserPasswordVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"user password", "change your own password; needs the old one, and no permission",
-            "anchorctl --user anna user password        asks for the old and the new one\n"
-            "anchorctl user password anna --old-password-file old --password-file new"};
-  }
+struct UserPasswordVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "user password", "change your own password; needs the old one, and no permission",
+      "anchorctl --user anna user password        asks for the old and the new one\n"
+      "anchorctl user password anna --old-password-file old --password-file new"};
   void declare(Arguments& arguments) override {
-    arguments.text("name", "NAME", "your user's name (default: --user)", name_);
+    arguments.text("name", "NAME", "your user's name (default: --user)", name);
     arguments.text("--old-password-file", "FILE|-",
-                   "read the old password from a file (default: that of --user, or ask)",
-                   old_file_);
+                   "read the old password from a file (default: that of --user, or ask)", old_file);
     arguments.text("--password-file", "FILE|-", "read the new password from a file (default: ask)",
-                   new_.password_file);
+                   new_fields.password_file);
   }
   ExitCode run(const Context& context) const override {
     const Security& security = context.options.security;
-    const std::string user = name_.empty() ? security.user : name_;
+    const std::string user = name.empty() ? security.user : name;
     if (user.empty()) return report({ExitCode::kUsage, "name your user, or give --user"}, context);
-    const auto old = old_file_ ? read_password_file(*old_file_, context.console)
+    const auto old = old_file ? read_password_file(*old_file, context.console)
                      : user == security.user
                          ? security.password
                          : ask_password("old password of " + printable(user), context.console,
                                         "use --old-password-file");
     if (!old) return report(old.error(), context);
-    UserFields asked = new_;
+    UserFields asked = new_fields;
     asked.asks_password = !asked.password_file;
     auto fields = asked.read(user, context.console);
     if (!fields) return report(fields.error(), context);
@@ -248,19 +231,16 @@ class UserPasswordVerb final : public Verb {
                      "changed the password of " + printable(user), context);
   }
 
- private:
-  std::string name_;
-  std::optional<std::string> old_file_;
-  UserFields new_;
+  std::string name;
+  std::optional<std::string> old_file;
+  UserFields new_fields;
 };
 
-class UserRotateVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"user rotate", "replace your own token, and print the new one; needs no permission",
-            "umask 077                                  keeps the new file from other users\n"
-            "ANCHOR_TOKEN=$(cat token) anchorctl user rotate > token.new && mv token.new token"};
-  }
+struct UserRotateVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "user rotate", "replace your own token, and print the new one; needs no permission",
+      "umask 077                                  keeps the new file from other users\n"
+      "ANCHOR_TOKEN=$(cat token) anchorctl user rotate > token.new && mv token.new token"};
   ExitCode run(const Context& context) const override {
     auto answer = change_access(HttpMethod::kPost, "/auth/token", {}, context);
     if (!answer && answer.error().code == ExitCode::kUnknown) {
@@ -272,35 +252,28 @@ class UserRotateVerb final : public Verb {
   }
 };
 
-class UserListVerb final : public Verb {
- public:
-  VerbHelp help() const override { return {"user list", "show all users", "anchorctl user list"}; }
+struct UserListVerb final : Verb {
+  static constexpr VerbHelp kHelp{"user list", "show all users", "anchorctl user list"};
   ExitCode run(const Context& context) const override {
     return show_access(ask_json(context.client, {.target = "/auth/users"}), context,
                        [](const Json& answer) { return user_rows(list_in(answer, "users")); });
   }
 };
 
-class UserShowVerb final : public UserVerb {
- public:
-  VerbHelp help() const override {
-    return {"user show", "show a user's roles and the ids of its tokens",
-            "anchorctl user show shop"};
-  }
+struct UserShowVerb final : UserVerb {
+  static constexpr VerbHelp kHelp{"user show", "show a user's roles and the ids of its tokens",
+                                  "anchorctl user show shop"};
   ExitCode run(const Context& context) const override {
     return show_access(ask_json(context.client, {.target = target()}), context,
                        [](const Json& user) { return user_rows(Json::array({user})); });
   }
 };
 
-class UserRemoveVerb final : public UserVerb {
- public:
-  VerbHelp help() const override {
-    return {"user remove", "remove a user with its tokens and password",
-            "anchorctl user remove shop"};
-  }
+struct UserRemoveVerb final : UserVerb {
+  static constexpr VerbHelp kHelp{"user remove", "remove a user with its tokens and password",
+                                  "anchorctl user remove shop"};
   ExitCode run(const Context& context) const override {
-    return show_done(change_access(HttpMethod::kDelete, target(), {}, context), "removed " + name_,
+    return show_done(change_access(HttpMethod::kDelete, target(), {}, context), "removed " + name,
                      context);
   }
 };

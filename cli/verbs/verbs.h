@@ -17,17 +17,15 @@ struct VerbHelp {
   const char* examples;  // command lines, one per line, each with its explanation
 };
 
-// Defines a verb in one place: its help, its options, which are members of the class, and its
-// action. To add a verb, write its class and add it to its family's list. To add a family, add it
-// to the list in cli/verbs/verbs.cc.
-class Verb {
- public:
+// A verb is defined in one place, as a struct with a constant kHelp, its options as members, and
+// these functions. To add a verb, write its struct and add it to its family's list. To add a
+// family, add it to the list in cli/verbs/verbs.cc.
+struct Verb {
   Verb() = default;
   virtual ~Verb() = default;
   Verb(const Verb&) = delete;
   Verb& operator=(const Verb&) = delete;
 
-  virtual VerbHelp help() const = 0;
   virtual void declare(Arguments&) {}
   // Checks that the options can be combined. An error is reported as a usage error.
   virtual Result<void> check(const GlobalOptions&) const { return {}; }
@@ -35,6 +33,8 @@ class Verb {
   // Returns whether to check the certificates, and to ask for a password, before run().
   virtual bool needs_credentials() const { return asks_servers(); }
   virtual ExitCode run(const Context& context) const = 0;
+
+  VerbHelp help{};
 };
 
 using Verbs = std::vector<std::unique_ptr<Verb>>;
@@ -42,7 +42,7 @@ using Verbs = std::vector<std::unique_ptr<Verb>>;
 template <typename... Kinds>
 Verbs make_verbs() {
   Verbs verbs;
-  (verbs.push_back(std::make_unique<Kinds>()), ...);
+  ((verbs.emplace_back(std::make_unique<Kinds>())->help = Kinds::kHelp), ...);
   return verbs;
 }
 

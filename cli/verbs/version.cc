@@ -9,11 +9,9 @@
 namespace anchor::cli {
 namespace {
 
-class VersionVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"version", "print the versions of anchorctl and its libraries", "anchorctl version"};
-  }
+struct VersionVerb final : Verb {
+  static constexpr VerbHelp kHelp{"version", "print the versions of anchorctl and its libraries",
+                                  "anchorctl version"};
   bool asks_servers() const override { return false; }
   ExitCode run(const Context& context) const override;
 };

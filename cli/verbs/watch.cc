@@ -87,49 +87,46 @@ class WatchOutput {
   std::optional<Wrapper> wrapper_;  // if there is a command
 };
 
-class WatchVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"watch", "show changes as they happen, or run a command for each",
-            "anchorctl watch config/port                until Ctrl-C\n"
-            "anchorctl watch config/ --prefix -o json   a JSON object per line\n"
-            "anchorctl watch config/ --prefix --rev 7   from revision 7 on\n"
-            "anchorctl watch ready --count 1            until the next change\n"
-            "anchorctl watch jobs/ --prefix -- sh -c 'logger \"$ANCHOR_EVENT_KEY has changed\"'\n"
-            "anchorctl mirror app/ /etc/app -- systemctl reload app    keeps files up to date"};
-  }
+struct WatchVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "watch", "show changes as they happen, or run a command for each",
+      "anchorctl watch config/port                until Ctrl-C\n"
+      "anchorctl watch config/ --prefix -o json   a JSON object per line\n"
+      "anchorctl watch config/ --prefix --rev 7   from revision 7 on\n"
+      "anchorctl watch ready --count 1            until the next change\n"
+      "anchorctl watch jobs/ --prefix -- sh -c 'logger \"$ANCHOR_EVENT_KEY has changed\"'\n"
+      "anchorctl mirror app/ /etc/app -- systemctl reload app    keeps files up to date"};
   void declare(Arguments& arguments) override {
-    arguments.text("key", "KEY", "the key; with --prefix, the prefix of the keys", key_).required();
+    arguments.text("key", "KEY", "the key; with --prefix, the prefix of the keys", key).required();
     arguments.words("command", "-- COMMAND",
                     "the command to run for each change. Its standard input is the value, or with "
                     "-o json the event; its environment has ANCHOR_EVENT_TYPE, _KEY and _REVISION",
-                    command_);
-    arguments.flag("--prefix", "all keys that begin with KEY", prefix_);
+                    command);
+    arguments.flag("--prefix", "all keys that begin with KEY", prefix);
     arguments.number("--rev", "begin with this revision (default: with the next change)",
-                     {.low = 1}, from_);
+                     {.low = 1}, from);
     arguments.number("--count", "exit after this number of changes, with code 0", {.low = 1},
-                     count_);
-    arguments.flag("--prev", "JSON: include the previous value", previous_);
-    arguments.flag("--pass-credentials", kPassCredentialsHelp, passes_credentials_);
+                     count);
+    arguments.flag("--prev", "JSON: include the previous value", previous);
+    arguments.flag("--pass-credentials", kPassCredentialsHelp, passes_credentials);
   }
   Result<void> check(const GlobalOptions&) const override {
-    if (key_.empty() && !prefix_) return failure("the key is empty");
+    if (key.empty() && !prefix) return failure("the key is empty");
     return {};
   }
   ExitCode run(const Context& context) const override;
 
- private:
-  std::string key_;
-  std::vector<std::string> command_;
-  bool prefix_ = false;
-  bool previous_ = false;
-  bool passes_credentials_ = false;
-  std::optional<std::uint64_t> from_;
-  std::optional<std::uint64_t> count_;
+  std::string key;
+  std::vector<std::string> command;
+  bool prefix = false;
+  bool previous = false;
+  bool passes_credentials = false;
+  std::optional<std::uint64_t> from;
+  std::optional<std::uint64_t> count;
 };
 
 ExitCode WatchVerb::run(const Context& context) const {
-  WatchOutput output(command_, passes_credentials_, count_, context);
+  WatchOutput output(command, passes_credentials, count, context);
   // Otherwise the client would print a note for endpoints that are down at each attempt.
   GlobalOptions options = context.options;
   options.quiet = true;
@@ -138,17 +135,17 @@ ExitCode WatchVerb::run(const Context& context) const {
     // A user may have the permission to read the key, but not all keys that begin with it.
     return options.security.has_credentials()
                ? ask_json(client, {.target = revision_target().text()})
-               : count_keys(client, key_, {});
+               : count_keys(client, key, {});
   };
-  const auto now = from_ ? Json{{"revision", *from_ - 1}} : read_revision();
+  const auto now = from ? Json{{"revision", *from - 1}} : read_revision();
   if (!now) return report(now.error(), context);
   client.learn_endpoints(options.timeout / 4);
-  const WatchQuery query{.key = key_,
-                         .prefix = prefix_,
-                         .previous = previous_,
+  const WatchQuery query{.key = key,
+                         .prefix = prefix,
+                         .previous = previous,
                          .from = number_in(*now, "revision") + 1,
                          .note = [&](const std::string& text) { print_note(text, context); }};
-  if (!prefix_ && key_.ends_with('/'))
+  if (!prefix && key.ends_with('/'))
     print_note("this watches one key; for all keys that begin with it, add --prefix", context);
   const auto ended = follow_changes(
       client, query, [&](const std::string& type, const Json& change) -> WatchGoesOn {

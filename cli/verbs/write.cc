@@ -73,61 +73,59 @@ std::expected<std::string, Failure> value_of(const std::string& word, Console& c
   return word == "-" ? read_input("-", console) : word;
 }
 
-class PutVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {
-        "put", "set a key's value and print the revision",
-        "anchorctl put config/port 8080\n"
-        "anchorctl put config/port 8081 --if-rev 7  only if 7 is still its revision\n"
-        "anchorctl put logo --file logo.png\n"
-        "date | anchorctl put now                   reads the value from standard input\n"
-        "anchorctl put here/node1 up --ttl 30s      expires after 30 s unless it is renewed\n"
-        "anchorctl put here/node1 busy --keep-lease with the same lease\n"
-        "anchorctl put name \"$NAME\"                 quote variables: without a value, put reads\n"
-        "                                           standard input, even inside a shell loop"};
-  }
+struct PutVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "put", "set a key's value and print the revision",
+      "anchorctl put config/port 8080\n"
+      "anchorctl put config/port 8081 --if-rev 7  only if 7 is still its revision\n"
+      "anchorctl put logo --file logo.png\n"
+      "date | anchorctl put now                   reads the value from standard input\n"
+      "anchorctl put here/node1 up --ttl 30s      expires after 30 s unless it is renewed\n"
+      "anchorctl put here/node1 busy --keep-lease with the same lease\n"
+      "anchorctl put name \"$NAME\"                 quote variables: without a value, put reads\n"
+      "                                           standard input, even inside a shell loop"};
   void declare(Arguments& arguments) override {
-    arguments.key(key_);
-    arguments.text("value", "VALUE|-", "the value; - or none: read it from standard input", value_);
-    arguments.text("--file", "FILE", "read the value from a file", file_).excludes("value");
-    declare_write_options(arguments, options_);
-    arguments.flag("--if-absent", "only if the key does not exist", options_.if_absent)
+    arguments.key(key);
+    arguments.text("value", "VALUE|-", "the value; - or none: read it from standard input",
+                   given_value);
+    arguments.text("--file", "FILE", "read the value from a file", file).excludes("value");
+    declare_write_options(arguments, write_options);
+    arguments.flag("--if-absent", "only if the key does not exist", write_options.if_absent)
         .excludes("--if-rev");
     arguments.duration("--ttl", "delete the key after this time, unless its lease is renewed",
-                       {.least = kv::kLeaseTtlLeast, .most = kv::kLeaseTtlMost}, lease_.ttl);
+                       {.least = kv::kLeaseTtlLeast, .most = kv::kLeaseTtlMost}, put_lease.ttl);
     arguments
         .number("--lease", "delete the key when this lease ends", {.low = 1, .high = UINT64_MAX},
-                lease_.id)
+                put_lease.id)
         .excludes("--ttl");
-    arguments.flag("--keep-lease", "keep the present lease of the key", keeps_lease_)
+    arguments.flag("--keep-lease", "keep the present lease of the key", keeps_lease)
         .excludes("--ttl")
         .excludes("--lease")
         .excludes("--if-absent");
-    arguments.flag("--large", "allow a value of up to 1.5 MiB", options_.large).excludes("--ttl");
-    arguments.flag("--yes", "do not ask for confirmation if this breaks a lock", yes_);
+    arguments.flag("--large", "allow a value of up to 1.5 MiB", write_options.large)
+        .excludes("--ttl");
+    arguments.flag("--yes", "do not ask for confirmation if this breaks a lock", yes);
   }
   ExitCode run(const Context& context) const override;
 
- private:
   using Reply = std::expected<HttpReplyIn, Failure>;
 
   std::expected<std::string, Failure> read_value(const Context& context) const;
   Reply keep_lease(std::string_view value, const Context& context) const;
 
-  std::string key_;
+  std::string key;
   // If both are absent, the value is read from standard input.
-  std::optional<std::string> value_;
-  std::optional<std::string> file_;
-  PutLease lease_;
-  bool keeps_lease_ = false;
-  WriteOptions options_;
-  bool yes_ = false;
+  std::optional<std::string> given_value;
+  std::optional<std::string> file;
+  PutLease put_lease;
+  bool keeps_lease = false;
+  WriteOptions write_options;
+  bool yes = false;
 };
 
 std::expected<std::string, Failure> PutVerb::read_value(const Context& context) const {
-  if (value_) return value_of(*value_, context.console);
-  if (file_) return read_input(*file_, context.console);
+  if (given_value) return value_of(*given_value, context.console);
+  if (file) return read_input(*file, context.console);
   // An unquoted variable that is not set leaves no word. Background jobs often have /dev/null as
   // standard input, which does not count as a value.
   if (context.console.in_is_terminal || context.console.in_is_null) {
@@ -148,69 +146,66 @@ std::expected<std::string, Failure> PutVerb::read_value(const Context& context) 
 PutVerb::Reply PutVerb::keep_lease(std::string_view value, const Context& context) const {
   const auto end = std::chrono::steady_clock::now() + context.options.timeout;
   while (true) {
-    const auto found = context.client.send({.target = Target::of_key(key_).text()});
+    const auto found = context.client.send({.target = Target::of_key(key).text()});
     if (!found) return found;
     const auto revision = number_header(*found, "ETag");
     const auto lease = number_header(*found, "Anchor-Lease");
     if (!revision || !lease) return std::unexpected(foreign_reply("revision and lease"));
-    WriteOptions options = options_;
-    options.if_revision = options_.if_revision.value_or(*revision);
-    auto reply = put_with_same_lease(context.client, key_, value, options, *lease);
+    WriteOptions options = write_options;
+    options.if_revision = write_options.if_revision.value_or(*revision);
+    auto reply = put_with_same_lease(context.client, key, value, options, *lease);
     const std::uint64_t kept = reply ? number_header(*reply, "Anchor-Lease").value_or(0) : *lease;
     if (kept != *lease) print_note(describe_new_lease(*lease, kept), context);
     const bool changed = !reply && reply.error().code == ExitCode::kConditionFailed;
-    if (!changed || options_.if_revision || std::chrono::steady_clock::now() > end) return reply;
+    if (!changed || write_options.if_revision || std::chrono::steady_clock::now() > end)
+      return reply;
   }
 }
 
 ExitCode PutVerb::run(const Context& context) const {
-  const auto sure = confirm_broken_locks({.key = key_}, yes_, context);
+  const auto sure = confirm_broken_locks({.key = key}, yes, context);
   if (!sure) return report(sure.error(), context);
   const auto value = read_value(context);
   if (!value) return report(value.error(), context);
-  const auto reply = keeps_lease_ ? keep_lease(*value, context)
-                                  : put_key(context.client, key_, *value, options_, lease_);
+  const auto reply = keeps_lease ? keep_lease(*value, context)
+                                 : put_key(context.client, key, *value, write_options, put_lease);
   if (!reply) return report(reply.error(), context);
   const auto lease = number_header(*reply, "Anchor-Lease");
   if (!lease) return report(lease.error(), context);
-  const auto failed = print_write(*reply, options_.previous, {{"lease", *lease}}, context);
+  const auto failed = print_write(*reply, write_options.previous, {{"lease", *lease}}, context);
   return failed ? report(*failed, context) : ExitCode::kOk;
 }
 
-class CompareAndSetVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"cas", "replace a key's value if it equals EXPECTED, and print the revision",
-            "anchorctl cas leader node1 node2           exits 4 if the value is not node1\n"
-            "anchorctl put leader node2 --if-rev 7      compares the revision instead"};
-  }
+struct CompareAndSetVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "cas", "replace a key's value if it equals EXPECTED, and print the revision",
+      "anchorctl cas leader node1 node2           exits 4 if the value is not node1\n"
+      "anchorctl put leader node2 --if-rev 7      compares the revision instead"};
   void declare(Arguments& arguments) override {
-    arguments.key(key_);
-    arguments.text("expected", "EXPECTED", "the value that the key must have", expected_)
+    arguments.key(key);
+    arguments.text("expected", "EXPECTED", "the value that the key must have", expected).required();
+    arguments.text("value", "VALUE|-", "the new value; -: read it from standard input", given_value)
         .required();
-    arguments.text("value", "VALUE|-", "the new value; -: read it from standard input", value_)
-        .required();
-    arguments.flag("--yes", "do not ask for confirmation if this breaks a lock", yes_);
+    arguments.flag("--yes", "do not ask for confirmation if this breaks a lock", yes);
   }
   ExitCode run(const Context& context) const override;
 
- private:
-  std::string key_;
-  std::string expected_;
-  std::string value_;
-  bool yes_ = false;
+  std::string key;
+  std::string expected;
+  std::string given_value;
+  bool yes = false;
 };
 
 ExitCode CompareAndSetVerb::run(const Context& context) const {
-  const auto sure = confirm_broken_locks({.key = key_}, yes_, context);
+  const auto sure = confirm_broken_locks({.key = key}, yes, context);
   if (!sure) return report(sure.error(), context);
-  const auto value = value_of(value_, context.console);
+  const auto value = value_of(given_value, context.console);
   if (!value) return report(value.error(), context);
   Json compare{{"target", "value"}, {"op", "="}};
-  io::put_bytes(compare, "key", "key_encoding", key_);
-  put_value(compare, expected_);
+  io::put_bytes(compare, "key", "key_encoding", key);
+  put_value(compare, expected);
   Json put{{"op", "put"}};
-  io::put_bytes(put, "key", "key_encoding", key_);
+  io::put_bytes(put, "key", "key_encoding", key);
   put_value(put, *value);
   const std::string body =
       Json{{"compare", Json::array({compare})}, {"success", Json::array({put})}}.dump();
@@ -236,61 +231,58 @@ Failure no_such_key() {
   return {ExitCode::kNotFound, "the key does not exist", "'anchorctl ls' lists the keys"};
 }
 
-class DeleteVerb final : public Verb {
- public:
-  VerbHelp help() const override {
-    return {"del", "delete a key, or all keys with a prefix, and print the revision",
-            "anchorctl del config/port\n"
-            "anchorctl del config/port --if-rev 7       only if 7 is still its revision\n"
-            "anchorctl del config/ --prefix --dry-run   prints the keys that would be deleted\n"
-            "anchorctl del config/ --prefix --yes       deletes them in one revision\n"
-            "anchorctl del '' --prefix --yes            deletes all keys"};
-  }
+struct DeleteVerb final : Verb {
+  static constexpr VerbHelp kHelp{
+      "del", "delete a key, or all keys with a prefix, and print the revision",
+      "anchorctl del config/port\n"
+      "anchorctl del config/port --if-rev 7       only if 7 is still its revision\n"
+      "anchorctl del config/ --prefix --dry-run   prints the keys that would be deleted\n"
+      "anchorctl del config/ --prefix --yes       deletes them in one revision\n"
+      "anchorctl del '' --prefix --yes            deletes all keys"};
   void declare(Arguments& arguments) override {
-    arguments.text("key", "KEY", "the key; with --prefix, the prefix of the keys", key_).required();
-    declare_write_options(arguments, options_);
-    arguments.flag("--prefix", "all keys that begin with KEY", prefix_)
+    arguments.text("key", "KEY", "the key; with --prefix, the prefix of the keys", key).required();
+    declare_write_options(arguments, write_options);
+    arguments.flag("--prefix", "all keys that begin with KEY", prefix)
         .excludes("--if-rev")
         .excludes("--prev");
     arguments.flag("--dry-run", "print the keys that would be deleted, and delete nothing",
-                   dry_run_);
-    arguments.flag("--yes", "do not ask for confirmation", yes_);
+                   dry_run);
+    arguments.flag("--yes", "do not ask for confirmation", yes);
   }
   Result<void> check(const GlobalOptions&) const override {
-    if (key_.empty() && !prefix_) return failure("the key is empty");
+    if (key.empty() && !prefix) return failure("the key is empty");
     return {};
   }
   ExitCode run(const Context& context) const override;
 
- private:
   ExitCode delete_key(const Context& context) const;
   ExitCode delete_prefix(const Context& context) const;
 
-  std::string key_;
-  WriteOptions options_;
-  bool prefix_ = false;
-  bool dry_run_ = false;
-  bool yes_ = false;
+  std::string key;
+  WriteOptions write_options;
+  bool prefix = false;
+  bool dry_run = false;
+  bool yes = false;
 };
 
 ExitCode DeleteVerb::run(const Context& context) const {
-  if (!dry_run_) {
-    return prefix_ ? delete_prefix(context) : delete_key(context);
+  if (!dry_run) {
+    return prefix ? delete_prefix(context) : delete_key(context);
   }
-  const auto printed = print_list({.prefix = key_, .exact = !prefix_, .keys_only = true}, context);
+  const auto printed = print_list({.prefix = key, .exact = !prefix, .keys_only = true}, context);
   if (!printed) return report(printed.error(), context);
   return *printed > 0 ? ExitCode::kOk : report(no_such_key(), context);
 }
 
 ExitCode DeleteVerb::delete_key(const Context& context) const {
-  const auto sure = confirm_broken_locks({.key = key_}, yes_, context);
+  const auto sure = confirm_broken_locks({.key = key}, yes, context);
   if (!sure) return report(sure.error(), context);
-  const auto reply = erase_key(context.client, key_, options_);
+  const auto reply = erase_key(context.client, key, write_options);
   if (!reply) return report(reply.error(), context);
   const auto deleted = number_header(*reply, "Anchor-Deleted");
   if (!deleted) return report(deleted.error(), context);
   if (*deleted == 0) return report(no_such_key(), context);
-  const auto failed = print_write(*reply, options_.previous, {{"deleted", *deleted}}, context);
+  const auto failed = print_write(*reply, write_options.previous, {{"deleted", *deleted}}, context);
   return failed ? report(*failed, context) : ExitCode::kOk;
 }
 
@@ -323,28 +315,28 @@ std::expected<Json, Failure> erase_counted_keys(Client& client, const std::strin
 }
 
 ExitCode DeleteVerb::delete_prefix(const Context& context) const {
-  if (key_.empty() && !yes_ && !asks_first(context.console)) {
+  if (key.empty() && !yes && !asks_first(context.console)) {
     return report({ExitCode::kUsage, "del: the prefix is empty, which selects all keys",
                    "is a variable not set? --yes deletes all keys"},
                   context);
   }
-  const Written written{.key = key_, .prefix = true};
+  const Written written{.key = key, .prefix = true};
   const auto locks = warn_of_broken_locks(written, context);
   if (!locks) return report(locks.error(), context);
   std::optional<std::uint64_t> counted_at;
-  if (!yes_ && asks_first(context.console)) {
-    const auto count = count_keys(context.client, key_, {});
+  if (!yes && asks_first(context.console)) {
+    const auto count = count_keys(context.client, key, {});
     if (!count && !count.error().forbidden()) return report(count.error(), context);
     const std::string question = "delete " + (count ? grouped(number_in(*count, "count")) : "all") +
-                                 " keys that begin with '" + printable(key_) + "'?";
+                                 " keys that begin with '" + printable(key) + "'?";
     if (!confirmed(question, context.console)) {
       return report({ExitCode::kFailed, "nothing was deleted", "use --yes to skip the question"},
                     context);
     }
     if (count) counted_at = number_in(*count, "revision");
   }
-  const auto answer = counted_at ? erase_counted_keys(context.client, key_, *counted_at)
-                                 : erase_prefix(context.client, key_);
+  const auto answer = counted_at ? erase_counted_keys(context.client, key, *counted_at)
+                                 : erase_prefix(context.client, key);
   if (!answer) return report(answer.error(), context);
   if (number_in(*answer, "deleted") == 0) return report(no_such_key(), context);
   if (context.options.format == OutputFormat::kJson) {

@@ -220,7 +220,7 @@ TEST(CommandLine, NamesTheLimitsOfADuration) {
 TEST(CommandLine, HelpOfEveryVerbHasExamples) {
   for (const VerbFamily& family : verb_families()) {
     for (const auto& verb : family.make()) {
-      const std::string name = verb->help().name;
+      const std::string name = verb->help.name;
       Words words;
       for (const auto& word : name | std::views::split(' '))
         words.emplace_back(word.begin(), word.end());
@@ -237,7 +237,7 @@ TEST(CommandLine, EveryVerbIsInTheDocument) {
   const std::string document = file_text(source_path("docs/reference/anchorctl.md"));
   for (const VerbFamily& family : verb_families()) {
     for (const auto& verb : family.make()) {
-      const std::string name = verb->help().name;
+      const std::string name = verb->help.name;
       EXPECT_TRUE(document.contains("anchorctl " + name))
           << "docs/reference/anchorctl.md lacks " << name;
     }
