@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
@@ -18,6 +19,9 @@ namespace anchor::cli {
 Failure output_failed();
 // Returns the failure for a local file or directory that cannot be written.
 Failure unwritable(const Error& error);
+
+// How a verb ends: with an exit code, or with a failure that is still to be reported.
+using VerbResult = std::expected<ExitCode, Failure>;
 
 // Prints the failure on standard error and returns its exit code. --quiet omits the hint.
 ExitCode report(const Failure& failure, const Context& context);

@@ -16,9 +16,9 @@ AccessAnswer change_access(HttpMethod method, const std::string& target, const J
                                    .body = as_bytes(body)});
 }
 
-ExitCode show_access(const AccessAnswer& answer, const Context& context,
-                     const std::function<AccessRows(const Json&)>& rows_of) {
-  if (!answer) return report(answer.error(), context);
+VerbResult show_access(const AccessAnswer& answer, const Context& context,
+                       const std::function<AccessRows(const Json&)>& rows_of) {
+  if (!answer) return std::unexpected(answer.error());
   if (context.options.format == OutputFormat::kJson) {
     print_json(*answer, context);
   } else {
@@ -27,7 +27,7 @@ ExitCode show_access(const AccessAnswer& answer, const Context& context,
   return ExitCode::kOk;
 }
 
-ExitCode show_done(const AccessAnswer& answer, const std::string& done, const Context& context) {
+VerbResult show_done(const AccessAnswer& answer, const std::string& done, const Context& context) {
   return show_access(answer, context, [&](const Json&) { return AccessRows{{Cell{done}}}; });
 }
 

@@ -20,9 +20,9 @@ AccessAnswer change_access(io::HttpMethod method, const std::string& target, con
                            const Context& context);
 
 // Prints the failure, the JSON, or the table that `rows_of` makes of the answer.
-ExitCode show_access(const AccessAnswer& answer, const Context& context,
-                     const std::function<AccessRows(const Json&)>& rows_of);
-ExitCode show_done(const AccessAnswer& answer, const std::string& done, const Context& context);
+VerbResult show_access(const AccessAnswer& answer, const Context& context,
+                       const std::function<AccessRows(const Json&)>& rows_of);
+VerbResult show_done(const AccessAnswer& answer, const std::string& done, const Context& context);
 
 bool is_set_in(const Json& object, const char* name);
 // Returns the elements of a list as "a,b", or "-".

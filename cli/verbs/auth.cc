@@ -14,7 +14,7 @@ using io::HttpMethod;
 struct WhoamiVerb final : Verb {
   static constexpr VerbHelp kHelp{"whoami", "show your user, and the permissions of all its roles",
                                   "anchorctl whoami"};
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     return show_access(ask_json(context.client, {.target = "/auth"}), context, [](const Json& own) {
       const std::string user = text_in(own, "user");
       AccessRows rows{{{"user"}, {user.empty() ? "-" : printable(user)}},
@@ -34,7 +34,7 @@ struct WhoamiVerb final : Verb {
 struct AuthStatusVerb final : Verb {
   static constexpr VerbHelp kHelp{"auth status", "show whether access control is on, and your user",
                                   "anchorctl auth status"};
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     const auto answer = ask_json(context.client, {.target = "/auth"});
     if (answer && text_in(*answer, "user").empty() && context.options.security.has_credentials()) {
       print_note(
@@ -62,7 +62,7 @@ struct AuthEnableVerb final : Verb {
                    "accept peer ports without TLS, through which all data can be read and changed",
                    insecure_peers);
   }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     auto answer = change_access(HttpMethod::kPost, "/auth/enable",
                                 {{"insecure_peers", insecure_peers}}, context);
     if (!answer && answer.error().server_code == "unauthenticated") {
@@ -79,7 +79,7 @@ struct AuthDisableVerb final : Verb {
   static constexpr VerbHelp kHelp{"auth disable",
                                   "switch access control off; users and roles are kept",
                                   "anchorctl auth disable"};
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     return show_done(change_access(HttpMethod::kPost, "/auth/disable", {}, context),
                      "access control is off", context);
   }

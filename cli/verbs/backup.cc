@@ -48,7 +48,7 @@ struct BackupRunVerb final : Verb {
     arguments.parsed("--metrics-listen", "HOST:PORT", "serve /metrics there, without credentials",
                      io::parse_written_address, metrics_address);
   }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   std::string url;
   std::vector<std::string> key_files;
@@ -56,7 +56,7 @@ struct BackupRunVerb final : Verb {
   std::optional<io::HostPort> metrics_address;
 };
 
-ExitCode BackupRunVerb::run(const Context& context) const {
+VerbResult BackupRunVerb::run(const Context& context) const {
   constexpr Duration kLongestStop = 15s;
   // The agent counts a failure, and tries again by itself.
   constexpr Duration kPatience = 1500ms;
@@ -98,12 +98,11 @@ struct BackupListVerb final : BackupReaderVerb {
   static constexpr VerbHelp kHelp{
       "backup list", "show the times and revisions that can be restored",
       "anchorctl backup list --from /var/backups/anchor      needs no key"};
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 };
 
-ExitCode BackupListVerb::run(const Context& context) const {
-  auto source = backup::Source::open(flags, context);
-  if (!source) return report(source.error(), context);
+VerbResult BackupListVerb::run(const Context& context) const {
+  auto source = TRY(backup::Source::open(flags, context));
   Json spans = Json::array();
   const auto number = [](std::string text) { return Cell{.text = std::move(text), .right = true}; };
   std::vector<std::vector<Cell>> rows{{{"CLUSTER"},
@@ -113,7 +112,7 @@ ExitCode BackupListVerb::run(const Context& context) const {
                                        number("LAST REVISION"),
                                        number("SNAPSHOTS"),
                                        number("SIZE")}};
-  for (const backup::Catalog& catalog : source->catalogs()) {
+  for (const backup::Catalog& catalog : source.catalogs()) {
     const std::string id = hex16(catalog.cluster_id.value());
     for (const backup::Span& span : catalog.spans()) {
       const backup::SnapshotObject& first = span.snapshots.front();
@@ -156,7 +155,7 @@ struct BackupVerifyVerb final : BackupReaderVerb {
     arguments.duration("--max-age", "fail if the backup lacks writes that may be older than this",
                        {.least = 1s, .most = std::chrono::days(36'500)}, max_age);
   }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   std::optional<Duration> max_age;
 };
@@ -210,15 +209,14 @@ Failure failure_of(const backup::Verification& found) {
           "leave the objects in place; see 'A damaged backup' in docs/operate/backups.md"};
 }
 
-ExitCode BackupVerifyVerb::run(const Context& context) const {
-  auto source = backup::Source::open_silently(flags, context);
-  if (!source) return report(source.error(), context);
+VerbResult BackupVerifyVerb::run(const Context& context) const {
+  auto source = TRY(backup::Source::open_silently(flags, context));
   // The time that the check takes does not count.
   std::vector<backup::Age> ages;
   std::optional<Failure> failed;
-  for (const backup::Catalog& catalog : source->catalogs()) {
-    ages.push_back(source->age_of(catalog));
-    if (!source->warn_if_older(catalog, max_age.value_or(backup::Source::kOldAge)) || !max_age)
+  for (const backup::Catalog& catalog : source.catalogs()) {
+    ages.push_back(source.age_of(catalog));
+    if (!source.warn_if_older(catalog, max_age.value_or(backup::Source::kOldAge)) || !max_age)
       continue;
     failed = {ExitCode::kLocalFile, "the backup is older than --max-age",
               "check its agent. If that cluster is gone for good, name the others with --cluster"};
@@ -226,10 +224,10 @@ ExitCode BackupVerifyVerb::run(const Context& context) const {
       failed = {ExitCode::kLocalFile, "--max-age cannot be checked, because a clock is wrong"};
   }
   Json clusters = Json::array();
-  for (backup::Catalog& catalog : source->catalogs()) {
-    const Result<void> fits = catalog.check_key(*source->archive());
+  for (backup::Catalog& catalog : source.catalogs()) {
+    const Result<void> fits = catalog.check_key(*source.archive());
     const backup::Verification found =
-        fits ? backup::verify(source->archive(), catalog)
+        fits ? backup::verify(source.archive(), catalog)
              : backup::Verification{.problems = {fits.error().message}};
     clusters.push_back(show_verification(catalog, found, ages[clusters.size()], context));
     if (!fits) {
@@ -241,13 +239,14 @@ ExitCode BackupVerifyVerb::run(const Context& context) const {
     const Failure unchecked{ExitCode::kUnreachable,
                             "the check is incomplete: " + found.interruption->message,
                             "that is no sign of damage; try again when the backup can be reached"};
-    if (!failed) return report(unchecked, context);
+    if (!failed) return std::unexpected(unchecked);
     print_warning(unchecked.cause, context);
     break;
   }
   if (context.options.format == OutputFormat::kJson)
     print_json({{"sound", !failed}, {"clusters", clusters}}, context);
-  return failed ? report(*failed, context) : ExitCode::kOk;
+  if (failed) return std::unexpected(*failed);
+  return ExitCode::kOk;
 }
 
 struct BackupRestoreVerb final : Verb {
@@ -277,7 +276,7 @@ struct BackupRestoreVerb final : Verb {
   }
   Result<void> check(const GlobalOptions&) const override { return new_cluster.check(); }
   bool asks_servers() const override { return false; }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   backup::SourceFlags source_flags;
   backup::Point point;
@@ -285,36 +284,32 @@ struct BackupRestoreVerb final : Verb {
   NewCluster new_cluster;
 };
 
-ExitCode BackupRestoreVerb::run(const Context& context) const {
-  if (const auto vacant = check_vacant(new_cluster.directory); !vacant)
-    return report(vacant.error(), context);
-  const auto source = backup::Source::open(source_flags, context, point);
-  if (!source) return report(source.error(), context);
-  auto replay = source->replay_to(point);
-  if (!replay) return report(replay.error(), context);
-  const std::uint64_t revision = replay->store().revision().value();
-  const raft::ClusterId cluster_id = replay->cluster_id();
+VerbResult BackupRestoreVerb::run(const Context& context) const {
+  TRY(check_vacant(new_cluster.directory));
+  const auto source = TRY(backup::Source::open(source_flags, context, point));
+  auto replay = TRY(source.replay_to(point));
+  const std::uint64_t revision = replay.store().revision().value();
+  const raft::ClusterId cluster_id = replay.cluster_id();
   Json description{{"restored_cluster_id", hex16(cluster_id.value())},
                    {"restored_revision", revision},
-                   {"restored_time", backup::interval_text(replay->time())}};
+                   {"restored_time", backup::interval_text(replay.time())}};
   const auto catalog =
-      std::ranges::find(source->catalogs(), cluster_id, &backup::Catalog::cluster_id);
-  description["backup_age_seconds"] = source->age_of(*catalog).age / 1s;
-  const backup::RestoredAccess access = access_of(*replay, *catalog, point);
+      std::ranges::find(source.catalogs(), cluster_id, &backup::Catalog::cluster_id);
+  description["backup_age_seconds"] = source.age_of(*catalog).age / 1s;
+  const backup::RestoredAccess access = access_of(replay, *catalog, point);
   // Clients may have seen any revision of any cluster in the backup as a fencing token.
   NewCluster cluster = new_cluster;
-  cluster.revision_gap += std::max(source->highest_revision(), revision) - revision;
-  const Predecessor old{cluster_id, replay->meta().configuration};
+  cluster.revision_gap += std::max(source.highest_revision(), revision) - revision;
+  const Predecessor old{cluster_id, replay.meta().configuration};
   // The memory may not hold both the restored state and the backup's last one.
   Result<bool> drops = false;
   const auto approve = [&]() -> std::expected<void, Failure> {
-    drops = backup::drops_access_control(access, *source, cluster_id);
+    drops = backup::drops_access_control(access, source, cluster_id);
     if (accepts_open || !drops.value_or(true)) return {};
     return std::unexpected(backup::open_cluster_refusal(revision, drops));
   };
-  const auto written = cluster.write(std::move(*replay).take_store(), old, approve);
-  if (!written) return report(written.error(), context);
-  description.update(*written);
+  const auto written = TRY(cluster.write(std::move(replay).take_store(), old, approve));
+  description.update(written);
   print_new_cluster(description, context);
   warn_of_access(access, drops, context);
   return ExitCode::kOk;
@@ -324,24 +319,23 @@ struct BackupPruneVerb final : BackupReaderVerb {
   static constexpr VerbHelp kHelp{
       "backup prune", "delete what has expired, for an agent that may not delete",
       "anchorctl backup prune --from s3://bucket/anchor      needs no key"};
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 };
 
-ExitCode BackupPruneVerb::run(const Context& context) const {
-  const auto source = backup::Source::open(flags, context);
-  if (!source) return report(source.error(), context);
+VerbResult BackupPruneVerb::run(const Context& context) const {
+  const auto source = TRY(backup::Source::open(flags, context));
   std::uint64_t count = 0;
   std::string baseless;
   const auto counted = [&count] { return ++count > 0; };
-  for (const backup::Catalog& catalog : source->catalogs()) {
+  for (const backup::Catalog& catalog : source.catalogs()) {
     for (const std::string& missing : catalog.missing())
       print_warning(hex16(catalog.cluster_id.value()) + ": " + missing, context);
     if (catalog.expired_index > 0 && !catalog.has_base())
       baseless = hex16(catalog.cluster_id.value());
     for (const auto remove :
          {backup::remove_expired, backup::remove_old_claims, backup::remove_obsolete_uploads}) {
-      if (const Result<void> done = remove(*source->archive()->store, catalog, counted); !done)
-        return report(backup::backup_failure(done.error()), context);
+      if (const Result<void> done = remove(*source.archive()->store, catalog, counted); !done)
+        return std::unexpected(backup::backup_failure(done.error()));
     }
   }
   if (context.options.format == OutputFormat::kJson) {
@@ -350,11 +344,11 @@ ExitCode BackupPruneVerb::run(const Context& context) const {
     context.console.out << "deleted " << grouped(count) << " objects\n";
   }
   if (baseless.empty()) return ExitCode::kOk;
-  return report({ExitCode::kLocalFile,
-                 "the expired objects of cluster " + baseless +
-                     " were not deleted, because the snapshot that replaces them is missing",
-                 "see 'A damaged backup' in docs/operate/backups.md"},
-                context);
+  return std::unexpected(
+      Failure{ExitCode::kLocalFile,
+              "the expired objects of cluster " + baseless +
+                  " were not deleted, because the snapshot that replaces them is missing",
+              "see 'A damaged backup' in docs/operate/backups.md"});
 }
 
 Failure retirement_failure(Failure failed) {
@@ -379,13 +373,13 @@ struct BackupRetireVerb final : Verb {
     if (target == "") return failure("the target is empty");
     return {};
   }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     Target path("/backup/report");
     if (target) path.add("target", *target);
     const auto retired = ask_json(
         context.client,
         {.method = io::HttpMethod::kDelete, .target = path.text(), .harmless_twice = true});
-    if (!retired) return report(retirement_failure(retired.error()), context);
+    if (!retired) return std::unexpected(retirement_failure(retired.error()));
     if (context.options.format == OutputFormat::kJson) {
       print_json(*retired, context);
     } else {

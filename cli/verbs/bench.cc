@@ -156,7 +156,7 @@ struct BenchVerb final : Verb {
       "anchorctl bench mixed --ratio 0.9 -o json  90% reads, 10% writes"};
   void declare(Arguments& arguments) override;
   Result<void> check(const GlobalOptions& options) const override;
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   BenchPlan plan() const;
 
@@ -218,7 +218,7 @@ BenchPlan BenchVerb::plan() const {
   return plan;
 }
 
-ExitCode BenchVerb::run(const Context& context) const {
+VerbResult BenchVerb::run(const Context& context) const {
   const BenchPlan plan = this->plan();
   // If a server closes its connection, only its requests fail; SIGPIPE would end the process.
   std::signal(SIGPIPE, SIG_IGN);
@@ -234,7 +234,7 @@ ExitCode BenchVerb::run(const Context& context) const {
   const auto result =
       run_bench_load(context.options, plan, {.progress = draw, .connection = print_connection});
   bar.erase();
-  if (!result) return report(result.error(), context);
+  if (!result) return std::unexpected(result.error());
 
   if (context.options.format == OutputFormat::kJson) {
     print_result_json(*result, context);
@@ -244,11 +244,12 @@ ExitCode BenchVerb::run(const Context& context) const {
   }
   if (result->interrupted) return ExitCode::kInterrupted;
   if (result->refused > 0 || result->errors > 0 || result->unknown > 0) {
-    return report({ExitCode::kFailed, "requests failed; the last error: " + result->last_problem},
-                  context);
+    return std::unexpected(
+        Failure{ExitCode::kFailed, "requests failed; the last error: " + result->last_problem});
   }
   if (result->ops == 0) {
-    return report({ExitCode::kFailed, "no request was answered. " + result->last_problem}, context);
+    return std::unexpected(
+        Failure{ExitCode::kFailed, "no request was answered. " + result->last_problem});
   }
   return ExitCode::kOk;
 }

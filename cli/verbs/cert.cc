@@ -84,7 +84,7 @@ struct CertVerb : Verb {
     return {};
   }
   bool asks_servers() const override { return false; }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   io::CertificateRequest subject;
 
@@ -145,26 +145,24 @@ Result<void> CertVerb::save(const io::CertifiedKey& issued) const {
   return io::sync_directory(directory);
 }
 
-ExitCode CertVerb::run(const Context& context) const {
+VerbResult CertVerb::run(const Context& context) const {
   for (const std::string& path : {new_file(".crt"), new_file(".key")}) {
     if (struct stat status{}; force || ::lstat(path.c_str(), &status) != 0) continue;
-    return report({ExitCode::kLocalFile, path + " already exists; nothing was written",
-                   is_ca() ? "use --dir for another CA; --force destroys the key of this one"
-                           : "--force replaces the certificate and its key"},
-                  context);
+    return std::unexpected(
+        Failure{ExitCode::kLocalFile, path + " already exists; nothing was written",
+                is_ca() ? "use --dir for another CA; --force destroys the key of this one"
+                        : "--force replaces the certificate and its key"});
   }
   const auto wanted = std::chrono::system_clock::now() + std::chrono::days(days - 1);
-  const auto issued = issue();
-  if (!issued) return report(issued.error(), context);
-  const auto expires = io::certificates_in(issued->certificate)->front().expires;
+  const auto issued = TRY(issue());
+  const auto expires = io::certificates_in(issued.certificate)->front().expires;
   if (expires < wanted && asks_days) {
-    return report({ExitCode::kFailed,
-                   "the CA expires at " + monitor::time_text(expires) +
-                       ", before the end of --days; nothing was written",
-                   "give fewer --days, or create a new CA"},
-                  context);
+    return std::unexpected(Failure{ExitCode::kFailed,
+                                   "the CA expires at " + monitor::time_text(expires) +
+                                       ", before the end of --days; nothing was written",
+                                   "give fewer --days, or create a new CA"});
   }
-  if (const auto saved = save(*issued); !saved) return report(unwritable(saved.error()), context);
+  if (const auto saved = save(issued); !saved) return std::unexpected(unwritable(saved.error()));
   if (expires < wanted) print_note("the certificate expires early, together with its CA", context);
   const Json fields{{"certificate", new_file(".crt")},
                     {"key", new_file(".key")},

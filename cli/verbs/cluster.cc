@@ -237,12 +237,12 @@ struct StatusVerb : Verb {
       "status", "show the state of each node of the cluster",
       "anchorctl status                           exits 9 unless all are ready\n"
       "anchorctl status -o json"};
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 };
 
-ExitCode StatusVerb::run(const Context& context) const {
+VerbResult StatusVerb::run(const Context& context) const {
   const std::vector<NodeView> views = view_cluster(context);
-  if (const auto failed = access_failure(views)) return report(*failed, context);
+  if (const auto failed = access_failure(views)) return std::unexpected(*failed);
   if (context.options.format == OutputFormat::kTable) {
     print_nodes(views, context);
     const monitor::Cluster cluster = judged_cluster(views);
@@ -343,12 +343,12 @@ struct HealthVerb final : Verb {
   static constexpr VerbHelp kHelp{
       "cluster health", "check the health of the cluster, and print what to do first",
       "anchorctl cluster health                   exits 9 unless every server is ready"};
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     const std::vector<NodeView> views = view_cluster(context);
     const monitor::Cluster cluster = judged_cluster(views);
     const monitor::Diagnosis diagnosis = monitor::diagnose(cluster);
     const bool lacks_quorum = diagnosis.health == monitor::Health::kNoQuorum;
-    if (const auto failed = access_failure(views, lacks_quorum)) return report(*failed, context);
+    if (const auto failed = access_failure(views, lacks_quorum)) return std::unexpected(*failed);
     if (context.options.format == OutputFormat::kJson) {
       Json list = Json::array();
       for (const NodeView& view : views) {
@@ -395,7 +395,7 @@ struct DigestVerb final : Verb {
   void declare(Arguments& arguments) override {
     partial.declare(arguments, "exit with 0 although some members were not compared");
   }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   // Digests are comparable only at the same applied index. During many writes it may take several
   // attempts until all nodes report the same one.
@@ -436,11 +436,10 @@ std::expected<Comparable, Failure> DigestVerb::common(const Context& context) {
       "the nodes also compare their digests themselves: see 'anchorctl cluster health'"});
 }
 
-ExitCode DigestVerb::run(const Context& context) const {
-  const auto found = common(context);
-  if (!found) return report(found.error(), context);
+VerbResult DigestVerb::run(const Context& context) const {
+  const auto found = TRY(common(context));
   std::string lack;
-  for (const NodeView& view : found->others) {
+  for (const NodeView& view : found.others) {
     const std::string text = name_of(view) + " was not compared: " + view.problem;
     if (view.removed) {
       print_note(text, context);
@@ -448,7 +447,7 @@ ExitCode DigestVerb::run(const Context& context) const {
       lack += (lack.empty() ? "" : "; ") + text;
     }
   }
-  const auto& [index, nodes] = found->digests;
+  const auto& [index, nodes] = found.digests;
   const bool same = std::ranges::all_of(
       nodes, [&](const auto& node) { return node.second == nodes.begin()->second; });
   if (context.options.format == OutputFormat::kJson) {
@@ -463,9 +462,8 @@ ExitCode DigestVerb::run(const Context& context) const {
   }
   if (same) return exit_code_for(lack, partial, context);
   if (!lack.empty()) print_note(lack, context);
-  return report({ExitCode::kUnhealthy, "the data of the nodes differs",
-                 "see 'When states differ' in docs/operate/emergencies.md"},
-                context);
+  return std::unexpected(Failure{ExitCode::kUnhealthy, "the data of the nodes differs",
+                                 "see 'When states differ' in docs/operate/emergencies.md"});
 }
 
 }  // namespace

@@ -194,7 +194,8 @@ ExitCode run(const std::vector<std::string>& arguments, const Environment& envir
     options.endpoints = first_that_listens(options.endpoints, options.security);
   }
   Client client(client_options(options, console));
-  return invocation->verb.run({options, console, client});
+  const VerbResult result = invocation->verb.run({options, console, client});
+  return result ? *result : report(result.error(), console, options.quiet);
 }
 
 CommandLine::CommandLine(const Environment& environment)

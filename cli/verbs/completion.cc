@@ -387,7 +387,7 @@ struct CompletionVerb final : Verb {
                     "used by that script: print the candidates for the last word", words);
   }
   bool asks_servers() const override { return false; }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     if (words.empty()) {
       context.console.out << completion_script(shell);
     } else {

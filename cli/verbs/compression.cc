@@ -93,9 +93,8 @@ void print_dictionaries(const Json& state, const Context& context) {
                  "'; earlier revisions can then no longer be read or watched");
 }
 
-ExitCode print_compression(const Json& state, const Context& context) {
-  const auto excluded = excluded_in(state);
-  if (!excluded) return report(excluded.error(), context);
+VerbResult print_compression(const Json& state, const Context& context) {
+  const auto excluded = TRY(excluded_in(state));
   std::vector<std::vector<Cell>> rows{
       {{"compression"}, {is_set_in(state, "enabled") ? "on" : "off"}},
       {{"compressed values"},
@@ -103,7 +102,7 @@ ExitCode print_compression(const Json& state, const Context& context) {
         grouped(number_in(state, "keys"))}},
       {{"data"}, {both_sizes(state, "store_bytes", "stored_bytes")}},
       {{"history"}, {both_sizes(state, "history_bytes", "history_stored_bytes")}}};
-  for (const std::string& prefix : *excluded)
+  for (const std::string& prefix : excluded)
     rows.push_back({{"excluded"}, {cell_text(prefix, context.console)}});
   if (const std::uint64_t hidden = number_in(state, "hidden_prefixes"); hidden > 0) {
     rows.push_back({{"excluded"}, {"(" + grouped(hidden) + " that you may not read)"}});
@@ -143,10 +142,10 @@ struct CompressionVerb final : Verb {
     if (exclude && exclude == include) return failure("--exclude and --include name one prefix");
     return {};
   }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     auto state = ask_for_compression(context);
     if (state && (exclude || include || retire)) state = change(*state, context);
-    if (!state) return report(state.error(), context);
+    if (!state) return std::unexpected(state.error());
     if (context.options.format != OutputFormat::kJson) return print_compression(*state, context);
     print_json(*state, context);
     return ExitCode::kOk;

@@ -346,7 +346,7 @@ struct DemoVerb final : Verb {
     arguments.number("--nodes", "number of servers (default 3)", {.low = 1, .high = 9}, size);
   }
   bool asks_servers() const override { return false; }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   std::uint64_t size = 3;
 };
@@ -381,7 +381,7 @@ Failure all_ended(const DemoCluster& cluster, const DemoCluster::Server& server)
           "'anchorctl demo' starts a new cluster"};
 }
 
-ExitCode DemoVerb::run(const Context& context) const {
+VerbResult DemoVerb::run(const Context& context) const {
   const SignalQueue signals;
   auto cluster = DemoCluster::start(size);
   if (!cluster) {

@@ -140,7 +140,7 @@ struct EditVerb final : Verb {
     arguments.key(key);
     arguments.flag("-y,--yes", "write even an empty value, or broken JSON, without asking", yes);
   }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   using Found = std::optional<undo::Version>;
 
@@ -151,8 +151,8 @@ struct EditVerb final : Verb {
   std::expected<std::uint64_t, Failure> write(const Found& original, const std::string& text,
                                               const Context& context) const;
   // Says where the text is, and how to write it. Shows what another client has changed.
-  ExitCode keep(const Draft& draft, const Found& original, Failure failure,
-                const Context& context) const;
+  VerbResult keep(const Draft& draft, const Found& original, Failure failure,
+                  const Context& context) const;
 
   std::string key;
   bool yes = false;
@@ -199,8 +199,8 @@ std::expected<std::uint64_t, Failure> EditVerb::write(const Found& original,
   return number_header(*reply, "Anchor-Revision");
 }
 
-ExitCode EditVerb::keep(const Draft& draft, const Found& original, Failure failure,
-                        const Context& context) const {
+VerbResult EditVerb::keep(const Draft& draft, const Found& original, Failure failure,
+                          const Context& context) const {
   // The file must hold exactly the value, without a line end from the editor.
   const auto text = draft.read(context.console);
   if (text) static_cast<void>(draft.write(*text));
@@ -224,33 +224,33 @@ ExitCode EditVerb::keep(const Draft& draft, const Found& original, Failure failu
       (text && text->size() > kv::kValueBytes ? " --large" : "");
   failure.hint += std::string(failure.hint.empty() ? "" : "; ") +
                   "to write it: " + printed_command(context.options, "put", key, flags);
-  return report(failure, context);
+  return std::unexpected(failure);
 }
 
-ExitCode EditVerb::run(const Context& context) const {
-  const auto original = read_key(context.client);
-  if (!original) return report(original.error(), context);
-  const std::string value = *original ? (*original)->value : "";
-  if (undo::is_lock(*original))
-    return report({.cause = "the key belongs to a lock, which a write could break"}, context);
+VerbResult EditVerb::run(const Context& context) const {
+  const auto original = TRY(read_key(context.client));
+  const std::string value = original ? original->value : "";
+  if (undo::is_lock(original))
+    return std::unexpected(
+        Failure{.cause = "the key belongs to a lock, which a write could break"});
   if (value.contains('\0') || !valid_utf8(value)) {
-    return report({.cause = "the value is not text, so an editor could damage it",
-                   .hint = "use 'anchorctl get KEY -o raw' and 'anchorctl put KEY --file FILE'"},
-                  context);
+    return std::unexpected(
+        Failure{.cause = "the value is not text, so an editor could damage it",
+                .hint = "use 'anchorctl get KEY -o raw' and 'anchorctl put KEY --file FILE'"});
   }
   const auto draft = Draft::create(key, value, context.options.environment);
-  if (!draft) return report(unwritable(draft.error()), context);
-  if (!*original) print_note("the key " + in_quotes(key) + " does not exist yet", context);
+  if (!draft) return std::unexpected(unwritable(draft.error()));
+  if (!original) print_note("the key " + in_quotes(key) + " does not exist yet", context);
   const auto text = edit(*draft, value, context);
   if ((text ? text : draft->read(context.console)) == value) {
     draft->discard();
-    if (!text) return report(text.error(), context);
+    if (!text) return std::unexpected(text.error());
     print_note("the value is unchanged, so nothing was written", context,
                "an editor with a window of its own must wait, as with EDITOR='code --wait'");
     return ExitCode::kOk;
   }
-  const auto revision = text ? write(*original, *text, context) : std::unexpected(text.error());
-  if (!revision) return keep(*draft, *original, revision.error(), context);
+  const auto revision = text ? write(original, *text, context) : std::unexpected(text.error());
+  if (!revision) return keep(*draft, original, revision.error(), context);
   draft->discard();
   if (context.options.format == OutputFormat::kJson) {
     print_json({{"revision", *revision}}, context);

@@ -82,7 +82,7 @@ struct EventsVerb final : Verb {
         .excludes("--from");
     allow_partial.declare(arguments, "accept that an endpoint does not answer, or lacks events");
   }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   bool follow = false;
   EventWish wish;
@@ -132,7 +132,7 @@ class Follower {
   const Context& context_;
 };
 
-ExitCode EventsVerb::run(const Context& context) const {
+VerbResult EventsVerb::run(const Context& context) const {
   std::vector<std::future<std::expected<EventList, Failure>>> answers;
   for (const std::string& endpoint : context.options.endpoints) {
     answers.push_back(
@@ -156,7 +156,7 @@ ExitCode EventsVerb::run(const Context& context) const {
   for (const Json& event : events) print_event(event, context);
   if (failures.size() == answers.size()) {
     const auto denial = std::ranges::find(failures, ExitCode::kDenied, &Failure::code);
-    return report(denial == failures.end() ? failures[0] : *denial, context);
+    return std::unexpected(denial == failures.end() ? failures[0] : *denial);
   }
   if (const std::string absent = absent_members_text(lists, answers.size()); !absent.empty())
     print_note(absent, context);
@@ -169,8 +169,7 @@ ExitCode EventsVerb::run(const Context& context) const {
   for (const EventList& list : lists) add_lack(list.gap);
   if (!lack.empty()) {
     const Allowance partial{allow_partial.flag, allow_partial.is_given || follow};
-    if (const auto accepted = partial.accept({ExitCode::kFailed, lack}, context); !accepted)
-      return report(accepted.error(), context);
+    TRY(partial.accept({ExitCode::kFailed, lack}, context));
   }
   if (!follow) return ExitCode::kOk;
 

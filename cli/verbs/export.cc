@@ -252,13 +252,14 @@ struct ExportVerb final : Verb {
     return io::check_no_tilde(path);
   }
   bool asks_servers() const override { return !source_flags.url; }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     const Exported done = given_format == "dir"    ? write_files(context)
                           : given_format == "etcd" ? write_database(context)
                                                    : write_text(context);
-    if (!done) return report(done.error(), context);
+    if (!done) return std::unexpected(done.error());
     const Result<void> listed = given_format == "dir" ? list_exported_files(path) : Result<void>();
-    return listed ? ExitCode::kOk : report(unwritable(listed.error()), context);
+    if (!listed) return std::unexpected(unwritable(listed.error()));
+    return ExitCode::kOk;
   }
 
   std::string format() const {

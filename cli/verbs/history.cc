@@ -80,7 +80,7 @@ struct HistoryVerb final : Verb {
     return source_flags.check({from, period.to});
   }
   bool asks_servers() const override { return !source_flags.url; }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   std::string key;
   bool is_prefix = false;
@@ -89,7 +89,7 @@ struct HistoryVerb final : Verb {
   backup::SourceFlags source_flags;
 };
 
-ExitCode HistoryVerb::run(const Context& context) const {
+VerbResult HistoryVerb::run(const Context& context) const {
   undo::JsonListPrinter list(context, Json::object(), "changes");
   const bool by_lines = asks_lines || context.console.out_is_terminal;
   std::uint64_t count = 0;
@@ -109,14 +109,14 @@ ExitCode HistoryVerb::run(const Context& context) const {
   } else {
     shown = std::unexpected(source.error());
   }
-  if (!shown) return report(shown.error(), context);
+  if (!shown) return std::unexpected(shown.error());
   list.finish();
   if (count > 0) return ExitCode::kOk;
-  return report(Failure{ExitCode::kNotFound, "found no changes of " + in_quotes(key),
-                        !is_prefix         ? "for all keys that begin with it, add --prefix"
-                        : source_flags.url ? "'anchorctl backup list' shows what the backup covers"
-                                           : "a backup reaches further back: add --from URL"},
-                context);
+  return std::unexpected(Failure{ExitCode::kNotFound, "found no changes of " + in_quotes(key),
+                                 !is_prefix ? "for all keys that begin with it, add --prefix"
+                                 : source_flags.url
+                                     ? "'anchorctl backup list' shows what the backup covers"
+                                     : "a backup reaches further back: add --from URL"});
 }
 
 struct DiffVerb final : Verb {
@@ -140,7 +140,7 @@ struct DiffVerb final : Verb {
     return source_flags.check({*period.from, period.to});
   }
   bool asks_servers() const override { return !source_flags.url; }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   using Sides = std::expected<std::pair<undo::KeysAt, undo::KeysAt>, Failure>;
   Sides sides_in_cluster(const backup::Point& from, const Context& context) const;
@@ -178,24 +178,23 @@ DiffVerb::Sides DiffVerb::sides_in_backup(const backup::Point& from, const Conte
   return std::pair(before, undo::keys_in_store(second->store(), selection()));
 }
 
-ExitCode DiffVerb::run(const Context& context) const {
+VerbResult DiffVerb::run(const Context& context) const {
   const backup::Point from = period.from.value_or(backup::Point());
   const Sides sides =
       source_flags.url ? sides_in_backup(from, context) : sides_in_cluster(from, context);
-  if (!sides) return report(sides.error(), context);
+  if (!sides) return std::unexpected(sides.error());
   const auto& [before, after] = *sides;
   undo::JsonListPrinter list(
       context, {{"from_revision", before.revision}, {"to_revision", after.revision}}, "changes");
   bool differs = false;
-  const auto compared = undo::for_each_difference(
+  TRY(undo::for_each_difference(
       before, after, [&](const undo::Difference& difference) -> std::expected<void, Failure> {
         differs = true;
         context.options.format == OutputFormat::kJson
             ? list.add(difference.json())
             : undo::print_difference(difference, asks_lines, context);
         return {};
-      });
-  if (!compared) return report(compared.error(), context);
+      }));
   list.finish();
   if (!differs) {
     print_note(

@@ -108,15 +108,15 @@ struct ImportVerb final : Verb {
     return failure("--id, --advertise and --http-advertise require --into DIR");
   }
   bool asks_servers() const override { return new_cluster.directory.empty(); }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   Result<void> take_aliases(const std::string& list);
   // Names the keys that files have in the cluster although they are left out.
   void warn_of_published_files(const std::string& directory, const FolderScan& scan,
                                const io::KeySet& keys, const Context& context) const;
-  ExitCode write_directory(const io::KeySet& keys, const Context& context) const;
-  ExitCode print_result(const io::KeySet& keys, const Uploaded& uploaded,
-                        const Context& context) const;
+  VerbResult write_directory(const io::KeySet& keys, const Context& context) const;
+  VerbResult print_result(const io::KeySet& keys, const Uploaded& uploaded,
+                          const Context& context) const;
 
   ImportSources given_sources;
   io::KeySet::Renaming renaming;
@@ -165,7 +165,7 @@ void ImportVerb::warn_of_published_files(const std::string& directory, const Fol
   }
 }
 
-ExitCode ImportVerb::write_directory(const io::KeySet& keys, const Context& context) const {
+VerbResult ImportVerb::write_directory(const io::KeySet& keys, const Context& context) const {
   kv::Settings settings{.feature_level = feature_level.value_or(kv::kFeatureLevel)};
   std::error_code unknown;
   std::filesystem::path volume = std::filesystem::absolute(new_cluster.directory, unknown);
@@ -182,21 +182,21 @@ ExitCode ImportVerb::write_directory(const io::KeySet& keys, const Context& cont
   const bool is_empty = keys.keys().empty() && !keys.has_database();
   auto store = is_empty ? failure("there are no keys for a new cluster") : keys.to_store(settings);
   if (!store)
-    return report({ExitCode::kLocalFile, store.error().message, "nothing was imported"}, context);
+    return std::unexpected(
+        Failure{ExitCode::kLocalFile, store.error().message, "nothing was imported"});
   note_users_kept(keys, context);
   if (options.dry_run)
     return print_result(keys, {std::vector(keys.keys().size(), KeyOutcome::kCreated)}, context);
-  const auto written = new_cluster.write(
+  const auto written = TRY(new_cluster.write(
       *std::move(store),
       origin ? std::optional(Predecessor{origin->meta.cluster_id, origin->meta.configuration})
-             : std::nullopt);
-  if (!written) return report(written.error(), context);
-  print_new_cluster(*written, context);
+             : std::nullopt));
+  print_new_cluster(written, context);
   return ExitCode::kOk;
 }
 
-ExitCode ImportVerb::print_result(const io::KeySet& keys, const Uploaded& uploaded,
-                                  const Context& context) const {
+VerbResult ImportVerb::print_result(const io::KeySet& keys, const Uploaded& uploaded,
+                                    const Context& context) const {
   const auto count = [&](KeyOutcome outcome) -> std::uint64_t {
     return std::ranges::count(uploaded.outcomes, outcome);
   };
@@ -210,7 +210,7 @@ ExitCode ImportVerb::print_result(const io::KeySet& keys, const Uploaded& upload
       print_note("the import is incomplete: " + summary + ", " +
                      grouped(count(KeyOutcome::kPending)) + " left; it is safe to run it again",
                  context);
-    return report(*uploaded.failure, context);
+    return std::unexpected(*uploaded.failure);
   }
   if (options.dry_run) print_planned_keys(keys, uploaded, context);
   if (context.options.format == OutputFormat::kJson) {
@@ -226,10 +226,9 @@ ExitCode ImportVerb::print_result(const io::KeySet& keys, const Uploaded& upload
   return ExitCode::kOk;
 }
 
-ExitCode ImportVerb::run(const Context& context) const {
+VerbResult ImportVerb::run(const Context& context) const {
   if (!asks_servers()) {
-    if (const auto vacant = check_vacant(new_cluster.directory); !vacant)
-      return report(vacant.error(), context);
+    TRY(check_vacant(new_cluster.directory));
   }
   io::KeySet keys(renaming, feature_level.value_or(kv::kFeatureLevel));
   if (without_users) keys.leave_out_users();
@@ -247,10 +246,9 @@ ExitCode ImportVerb::run(const Context& context) const {
   const Result<void> read = read_sources(sources, context.console.in, keys);
   bar.erase();
   if (!read)
-    return report({ExitCode::kLocalFile, read.error().message, "nothing was imported"}, context);
-  const auto whole =
-      config::accept_gaps({keys.gaps().begin(), keys.gaps().end()}, partial, context);
-  if (!whole) return report(whole.error(), context);
+    return std::unexpected(
+        Failure{ExitCode::kLocalFile, read.error().message, "nothing was imported"});
+  TRY(config::accept_gaps({keys.gaps().begin(), keys.gaps().end()}, partial, context));
   for (const auto& [directory, scan] : folders) {
     config::note_left_out(scan, context);
     if (asks_servers()) warn_of_published_files(directory, scan, keys, context);

@@ -12,11 +12,11 @@ namespace anchor::cli {
 
 // Returns the exit code for a result that was printed. `lack` says what is missing; empty if
 // nothing is.
-inline ExitCode exit_code_for(const std::string& lack, const Allowance& partial,
-                              const Context& context) {
+inline VerbResult exit_code_for(const std::string& lack, const Allowance& partial,
+                                const Context& context) {
   if (lack.empty()) return ExitCode::kOk;
-  const auto accepted = partial.accept({ExitCode::kFailed, lack}, context);
-  return accepted ? ExitCode::kOk : report(accepted.error(), context);
+  TRY(partial.accept({ExitCode::kFailed, lack}, context));
+  return ExitCode::kOk;
 }
 
 // Waits until the server that gets the next request has all committed changes. For routes that

@@ -22,9 +22,9 @@ std::string milliseconds_text(std::uint64_t count) {
 
 // Prints the reply as JSON, or with `print` for other formats.
 template <typename Print>
-ExitCode print_answer(const std::expected<Json, Failure>& answer, const Context& context,
-                      const Print& print) {
-  if (!answer) return report(answer.error(), context);
+VerbResult print_answer(const std::expected<Json, Failure>& answer, const Context& context,
+                        const Print& print) {
+  if (!answer) return std::unexpected(answer.error());
   if (context.options.format == OutputFormat::kJson) {
     print_json(*answer, context);
   } else {
@@ -48,7 +48,7 @@ struct GrantVerb final : Verb {
                   {.least = kv::kLeaseTtlLeast, .most = kv::kLeaseTtlMost}, ttl)
         .required();
   }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     return print_answer(
         ask_json(context.client, lease_grant(ttl)), context,
         [&](const Json& lease) { context.console.out << number_in(lease, "id") << "\n"; });
@@ -62,7 +62,7 @@ struct RevokeVerb final : Verb {
                                   "end a lease, delete its keys, and print the revision",
                                   "anchorctl lease revoke 77"};
   void declare(Arguments& arguments) override { declare_id(arguments, id); }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     return print_answer(
         ask_json(context.client, lease_revocation(id)), context,
         [&](const Json& answer) { context.console.out << number_in(answer, "revision") << "\n"; });
@@ -80,15 +80,15 @@ struct KeepAliveVerb final : Verb {
     declare_id(arguments, id);
     arguments.flag("--forever", "renew the lease three times per TTL, until it ends", forever);
   }
-  ExitCode run(const Context& context) const override {
-    const auto lease = ask_json(context.client, lease_renewal(id));
-    const ExitCode code = print_answer(lease, context, [&](const Json& kept) {
+  VerbResult run(const Context& context) const override {
+    const Json lease = TRY(ask_json(context.client, lease_renewal(id)));
+    print_answer(lease, context, [&](const Json& kept) {
       context.console.out << milliseconds_text(number_in(kept, "ttl_ms")) << "\n";
     });
-    if (code != ExitCode::kOk || !forever) return code;
+    if (!forever) return ExitCode::kOk;
     context.console.out.flush();
-    const Duration ttl = std::chrono::milliseconds(number_in(*lease, "ttl_ms"));
-    return report(renew_until_expired(ttl, context), context);
+    const Duration ttl = std::chrono::milliseconds(number_in(lease, "ttl_ms"));
+    return std::unexpected(renew_until_expired(ttl, context));
   }
 
   // Renews the lease until a server reports that it has ended. This machine's clock cannot decide
@@ -122,7 +122,7 @@ struct KeepAliveVerb final : Verb {
 struct LeaseListVerb final : Verb {
   static constexpr VerbHelp kHelp{"lease list", "show the leases that you may use",
                                   "anchorctl lease list"};
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     return print_answer(
         ask_json(context.client, {.target = "/lease"}), context, [&](const Json& answer) {
           std::vector<std::vector<Cell>> rows{
@@ -144,9 +144,9 @@ struct ShowVerb final : Verb {
     declare_id(arguments, id);
     partial.declare(arguments, "exit with 0 although the lease has more keys than are shown");
   }
-  ExitCode run(const Context& context) const override {
-    const auto answer = ask_json(context.client, {.target = "/lease/" + std::to_string(id)});
-    const ExitCode code = print_answer(answer, context, [&](const Json& lease) {
+  VerbResult run(const Context& context) const override {
+    const Json answer = TRY(ask_json(context.client, {.target = "/lease/" + std::to_string(id)}));
+    print_answer(answer, context, [&](const Json& lease) {
       std::vector<std::vector<Cell>> rows{
           {{"id"}, {std::to_string(number_in(lease, "id"))}},
           {{"ttl"}, {milliseconds_text(number_in(lease, "ttl_ms"))}},
@@ -158,7 +158,7 @@ struct ShowVerb final : Verb {
       }
       print_table(rows, context);
     });
-    if (code != ExitCode::kOk || answer->value("more", Json(false)) != true) return code;
+    if (answer.value("more", Json(false)) != true) return ExitCode::kOk;
     return exit_code_for("the lease has further keys, which the server does not list", partial,
                          context);
   }
@@ -171,7 +171,7 @@ struct OpenVerb final : Verb {
   static constexpr VerbHelp kHelp{
       "session open", "open a session for writes over HTTP, and print its id",
       "anchorctl session open                     anchorctl opens its own sessions"};
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     const HttpRequestOut request{
         .method = io::HttpMethod::kPost, .target = "/session", .harmless_twice = true};
     return print_answer(ask_json(context.client, request), context, [&](const Json& session) {
@@ -187,10 +187,9 @@ struct CloseVerb final : Verb {
   void declare(Arguments& arguments) override {
     arguments.number("id", "the session's id", {.low = 1}, id).required();
   }
-  ExitCode run(const Context& context) const override {
-    const auto reply = context.client.send(
-        {.method = io::HttpMethod::kDelete, .target = "/session/" + std::to_string(id)});
-    if (!reply) return report(reply.error(), context);
+  VerbResult run(const Context& context) const override {
+    TRY(context.client.send(
+        {.method = io::HttpMethod::kDelete, .target = "/session/" + std::to_string(id)}));
     if (context.options.format == OutputFormat::kJson) {
       print_json({{"closed", id}}, context);
     } else {

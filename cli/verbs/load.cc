@@ -23,18 +23,17 @@ struct ClientsVerb final : Verb {
   void declare(Arguments& arguments) override {
     partial.declare(arguments, "exit with 0 although the clients of some servers are missing");
   }
-  ExitCode run(const Context& context) const override {
-    const auto answer = ask_json(context.client, {.target = "/clients"});
-    if (!answer) return report(answer.error(), context);
-    const auto loads = monitor::parse_clients(answer->dump());
-    if (!loads) return report(foreign_reply("clients"), context);
+  VerbResult run(const Context& context) const override {
+    const auto answer = TRY(ask_json(context.client, {.target = "/clients"}));
+    const auto loads = monitor::parse_clients(answer.dump());
+    if (!loads) return std::unexpected(foreign_reply("clients"));
     std::string lack;
-    for (const Json& id : list_in(*answer, "missing")) {
+    for (const Json& id : list_in(answer, "missing")) {
       if (id.is_string()) lack += (lack.empty() ? "" : ", ") + id.get<std::string>();
     }
     if (!lack.empty()) lack = "these servers have not reported their clients: " + lack;
     if (context.options.format == OutputFormat::kJson) {
-      print_json(*answer, context);
+      print_json(answer, context);
       return exit_code_for(lack, partial, context);
     }
     std::vector<std::vector<Cell>> rows;
@@ -62,15 +61,14 @@ std::vector<Cell> usage_row(const Json& folder, std::string name) {
           {std::move(name)}};
 }
 
-ExitCode print_usage(const Json& usage, const Context& context) {
+VerbResult print_usage(const Json& usage, const Context& context) {
   std::vector<std::vector<Cell>> rows(1);
   for (const char* heading : {"KEYS", "SIZE", "STORED", "CHANGES", "HISTORY"})
     rows.front().push_back({.text = heading, .right = true});
   rows.front().push_back({"PREFIX"});
   for (const Json& folder : list_in(usage, "folders")) {
-    const auto prefix = bytes_in(folder, "prefix", "prefix_encoding");
-    if (!prefix) return report(prefix.error(), context);
-    rows.push_back(usage_row(folder, cell_text(*prefix, context.console)));
+    const auto prefix = TRY(bytes_in(folder, "prefix", "prefix_encoding"));
+    rows.push_back(usage_row(folder, cell_text(prefix, context.console)));
   }
   rows.push_back(usage_row(usage["total"], "(total)"));
   // Servers omit stored sizes for users who may not monitor.
@@ -110,13 +108,12 @@ struct DuVerb final : Verb {
     return reads_backup() ? Result<void>() : source_flags.check_without_backup({});
   }
   bool asks_servers() const override { return !source_flags.url; }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     const auto usage =
-        source_flags.url ? from_source(*source_flags.url, context) : from_cluster(context);
-    if (!usage) return report(usage.error(), context);
-    if (!usage->contains("total")) return report(foreign_reply("total"), context);
-    if (context.options.format != OutputFormat::kJson) return print_usage(*usage, context);
-    print_json(*usage, context);
+        TRY(source_flags.url ? from_source(*source_flags.url, context) : from_cluster(context));
+    if (!usage.contains("total")) return std::unexpected(foreign_reply("total"));
+    if (context.options.format != OutputFormat::kJson) return print_usage(usage, context);
+    print_json(usage, context);
     return ExitCode::kOk;
   }
 

@@ -111,13 +111,13 @@ struct LockVerb final : Verb {
     }
     return {};
   }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     return lists() ? list(context) : run_command(context);
   }
 
   bool lists() const { return command.empty() && name == "list"; }
-  static ExitCode list(const Context& context);
-  ExitCode run_command(const Context& context) const;
+  static VerbResult list(const Context& context);
+  VerbResult run_command(const Context& context) const;
 
   std::string name;
   std::vector<std::string> command;
@@ -127,9 +127,8 @@ struct LockVerb final : Verb {
   bool passes_credentials = false;
 };
 
-ExitCode LockVerb::list(const Context& context) {
-  const auto locks = held_locks(context.client);
-  if (!locks) return report(locks.error(), context);
+VerbResult LockVerb::list(const Context& context) {
+  const auto locks = TRY(held_locks(context.client));
   Json list = Json::array();
   std::vector<std::vector<Cell>> rows{{{"NAME"},
                                        {.text = "TOKEN", .right = true},
@@ -137,11 +136,11 @@ ExitCode LockVerb::list(const Context& context) {
                                        {.text = "TTL", .right = true},
                                        {.text = "REMAINING", .right = true},
                                        {.text = "WAITING", .right = true}}};
-  for (const HeldLock& lock : *locks) {
+  for (const HeldLock& lock : locks) {
     const auto lease = ask_json(context.client, {.target = "/lease/" + std::to_string(lock.lease)});
     // The lock was released in the meantime.
     if (!lease && lease.error().code == ExitCode::kNotFound) continue;
-    if (!lease && !lease.error().forbidden()) return report(lease.error(), context);
+    if (!lease && !lease.error().forbidden()) return std::unexpected(lease.error());
     // The times of another user's lease are not visible.
     const Json ttl = lease ? Json(number_in(*lease, "ttl_ms")) : Json();
     const Json remaining = lease ? Json(number_in(*lease, "remaining_ms")) : Json();
@@ -170,7 +169,7 @@ ExitCode LockVerb::list(const Context& context) {
   return ExitCode::kOk;
 }
 
-ExitCode LockVerb::run_command(const Context& context) const {
+VerbResult LockVerb::run_command(const Context& context) const {
   Wrapper wrapper(context.console.out, context.console.error);
   context.client.learn_endpoints(context.options.timeout / 4);
   const auto waiting = [&] { print_note("another client has the lock; waiting", context); };

@@ -34,12 +34,13 @@ struct LogVerb final : Verb {
     return {};
   }
   bool asks_servers() const override { return false; }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     const Result<std::string> lack = list(context);
-    if (!lack) return report({ExitCode::kLocalFile, path + ": " + lack.error().message}, context);
+    if (!lack)
+      return std::unexpected(Failure{ExitCode::kLocalFile, path + ": " + lack.error().message});
     if (lack->empty()) return ExitCode::kOk;
-    const auto accepted = partial.accept({ExitCode::kFailed, *lack}, context);
-    return accepted ? ExitCode::kOk : report(accepted.error(), context);
+    TRY(partial.accept({ExitCode::kFailed, *lack}, context));
+    return ExitCode::kOk;
   }
 
   // Returns which of the wanted entries were not listed; empty if all were.

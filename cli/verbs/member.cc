@@ -62,23 +62,21 @@ struct Change {
   std::string done{};  // the message after success; if empty, the leader's ID is printed
 };
 
-ExitCode make_change(const Change& change, const Context& context) {
+VerbResult make_change(const Change& change, const Context& context) {
   const std::string body = change.body.dump(-1, ' ', false, Json::error_handler_t::replace);
-  const auto reply = context.client.send({.method = io::HttpMethod::kPost,
-                                          .target = change.target,
-                                          .headers = {"Content-Type: application/json"},
-                                          .body = as_bytes(body),
-                                          .takes_many_syncs = true});
-  if (!reply) return report(reply.error(), context);
-  const auto answer = json_of(*reply);
-  if (!answer) return report(answer.error(), context);
+  const auto reply = TRY(context.client.send({.method = io::HttpMethod::kPost,
+                                              .target = change.target,
+                                              .headers = {"Content-Type: application/json"},
+                                              .body = as_bytes(body),
+                                              .takes_many_syncs = true}));
+  const auto answer = TRY(json_of(reply));
   if (context.options.format != OutputFormat::kTable) {
-    print_json(*answer, context);
+    print_json(answer, context);
   } else if (!change.done.empty()) {
     context.console.out << change.done << "\n";
   } else {
-    const auto leader = answer->find("leader");
-    context.console.out << (leader == answer->end() ? "-" : text_cell(*leader, "id").text) << "\n";
+    const auto leader = answer.find("leader");
+    context.console.out << (leader == answer.end() ? "-" : text_cell(*leader, "id").text) << "\n";
   }
   return ExitCode::kOk;
 }
@@ -103,18 +101,16 @@ struct MemberListVerb final : Verb {
       "member list", "show the members",
       "anchorctl member list                      also shows a change in progress"};
   void declare(Arguments& arguments) override { stale.declare(arguments, kOwnStateHelp); }
-  ExitCode run(const Context& context) const override {
-    if (const auto current = await_current_state(stale, context); !current)
-      return report(current.error(), context);
-    const auto answer = ask_json(context.client, {.target = "/members"});
-    if (!answer) return report(answer.error(), context);
-    if (list_in(*answer, "members").empty()) {
-      return report(foreign_reply("members"), context);
+  VerbResult run(const Context& context) const override {
+    TRY(await_current_state(stale, context));
+    const auto answer = TRY(ask_json(context.client, {.target = "/members"}));
+    if (list_in(answer, "members").empty()) {
+      return std::unexpected(foreign_reply("members"));
     }
     if (context.options.format == OutputFormat::kTable) {
-      print_members(*answer, context);
+      print_members(answer, context);
     } else {
-      print_json(*answer, context);
+      print_json(answer, context);
     }
     return ExitCode::kOk;
   }
@@ -135,7 +131,7 @@ struct AddVerb final : Verb {
     arguments.flag("--learner", "add a learner, which gets all data but does not vote", learner);
     arguments.flag("--move", "give an existing member this new address", move);
   }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   // Returns the message to print after success, or why the request should not be sent.
   std::expected<std::string, Failure> outcome(const Json& members) const;
@@ -189,20 +185,17 @@ bool AddVerb::removed_server_runs(const Context& context) const {
   });
 }
 
-ExitCode AddVerb::run(const Context& context) const {
+VerbResult AddVerb::run(const Context& context) const {
   // An old list may lack a member with this id, which the request would then move.
-  if (const auto current = await_current_state(context.client); !current)
-    return report(current.error(), context);
-  const auto answer = ask_json(context.client, {.target = "/members"});
-  if (!answer) return report(answer.error(), context);
-  const Json& members = list_in(*answer, "members");
-  if (members.empty()) return report(foreign_reply("members"), context);
-  const auto done = outcome(members);
-  if (!done) return report(done.error(), context);
+  TRY(await_current_state(context.client));
+  const auto answer = TRY(ask_json(context.client, {.target = "/members"}));
+  const Json& members = list_in(answer, "members");
+  if (members.empty()) return std::unexpected(foreign_reply("members"));
+  const auto done = TRY(outcome(members));
   Json body{{"id", server_id}, {"address", address}};
   if (!http_address.empty()) body["http_address"] = http_address;
   body["learner"] = learner;
-  const ExitCode code = make_change({"/join", std::move(body), printable(*done)}, context);
+  const ExitCode code = TRY(make_change({"/join", std::move(body), printable(done)}, context));
   if (code != ExitCode::kOk || context.options.quiet) return code;
   const bool was_member = std::ranges::any_of(
       members, [&](const Json& member) { return text_in(member, "id") == server_id; });
@@ -228,13 +221,13 @@ struct RemoveVerb final : Verb {
                    force);
     arguments.flag("--yes", "do not ask for confirmation", yes);
   }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     // A removed member cannot return by itself.
     const std::string question =
         "remove " + printable(server_id) + " from the cluster permanently?";
     if (!yes && asks_first(context.console) && !confirmed(question, context.console)) {
-      return report({ExitCode::kFailed, "nothing was removed", "use --yes to skip the question"},
-                    context);
+      return std::unexpected(
+          Failure{ExitCode::kFailed, "nothing was removed", "use --yes to skip the question"});
     }
     return make_change({"/remove", {{"id", server_id}, {"force", force}}, "removed " + server_id},
                        context);
@@ -249,7 +242,7 @@ struct PromoteVerb final : Verb {
   static constexpr VerbHelp kHelp{"member promote", "make a learner a voter, once it has caught up",
                                   "anchorctl member promote node4"};
   void declare(Arguments& arguments) override { declare_id(arguments, server_id); }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     return make_change({"/promote", {{"id", server_id}}, "promoted " + server_id}, context);
   }
 
@@ -269,7 +262,7 @@ struct TransferVerb final : Verb {
       return failure("the id is empty; without one, the best prepared voter leads");
     return {};
   }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     Json body = Json::object();
     if (server_id) body["to"] = *server_id;
     return make_change({"/transfer", std::move(body), ""}, context);

@@ -278,7 +278,7 @@ struct MirrorVerb final : Verb {
     if (!options.folder.empty()) return {};
     return failure("the name of the folder is empty; is a variable not set?");
   }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     Wrapper wrapper(context.console.out, context.console.error);
     Mirror mirror(options, wrapper, context);
     if (!options.use.once) return report(mirror.run_forever(), context);

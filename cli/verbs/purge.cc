@@ -323,19 +323,18 @@ struct PurgeVerb final : Verb {
         "drop the whole history first; earlier revisions can then no longer be read or watched",
         compact);
   }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     if (compact) {
-      if (const auto done = compact_all(context); !done) return report(done.error(), context);
+      TRY(compact_all(context));
     }
     // If a dictionary must stay, the other copies are still worth removing.
     const Done replaced = replace_dictionaries(compact, context);
     if (!replaced && replaced.error().code != ExitCode::kFailed)
-      return report(replaced.error(), context);
-    const auto list = ask_json(context.client, {.target = "/members"});
-    if (!list) return report(list.error(), context);
+      return std::unexpected(replaced.error());
+    const auto list = TRY(ask_json(context.client, {.target = "/members"}));
     const std::vector<NodeView> views = view_cluster(context);
-    const Json members = purge_members(*list, views, context);
-    if (members.empty()) return report(foreign_reply("members"), context);
+    const Json members = purge_members(list, views, context);
+    if (members.empty()) return std::unexpected(foreign_reply("members"));
     const Json copies = copies_left(members, views, replaced.has_value());
     if (context.options.format == OutputFormat::kJson) {
       print_json({{"members", members}, {"other_copies", copies}}, context);

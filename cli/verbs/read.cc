@@ -43,37 +43,36 @@ struct GetVerb final : Verb {
     }
     return check_read_options(read_options);
   }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     if (prefix) {
-      const auto printed = print_list(
+      TRY(print_list(
           {.prefix = keys[0], .keys_only = keys_only, .limit = limit, .read = read_options},
-          context);
-      return printed ? ExitCode::kOk : report(printed.error(), context);
+          context));
+      return ExitCode::kOk;
     }
     return keys.size() == 1 ? print_one(context) : print_several(context);
   }
 
-  ExitCode print_one(const Context& context) const {
+  VerbResult print_one(const Context& context) const {
     const auto reply = get_key(context.client, keys[0], read_options);
     if (!reply) {
       Failure failed = reply.error();
       if (failed.code == ExitCode::kNotFound && keys[0].ends_with('/'))
         failed.hint = "for all keys that begin with it, add --prefix";
-      return report(failed, context);
+      return std::unexpected(failed);
     }
     // Check the headers even if they are not shown: the body may not be a value but a page of
     // another server.
-    const auto json = key_value(keys[0], *reply);
-    if (!json) return report(json.error(), context);
+    const auto json = TRY(key_value(keys[0], *reply));
     if (context.options.format == OutputFormat::kJson) {
-      print_json(*json, context);
+      print_json(json, context);
     } else {
       write_data(reply->body, context.console);
       if (context.options.format != OutputFormat::kRaw) context.console.out << "\n";
     }
     return ExitCode::kOk;
   }
-  ExitCode print_several(const Context& context) const;
+  VerbResult print_several(const Context& context) const;
 
   std::vector<std::string> keys;
   bool prefix = false;
@@ -83,15 +82,15 @@ struct GetVerb final : Verb {
 };
 
 // Prints the keys as a list of the HTTP API, or one per line. All are read at the same revision.
-ExitCode GetVerb::print_several(const Context& context) const {
+VerbResult GetVerb::print_several(const Context& context) const {
   ReadOptions read = read_options;
   Json found = Json::array();
   std::string missing;
   for (const std::string& key : keys) {
-    const auto page = KeyPages(context.client, {.prefix = key, .exact = true, .read = read}).next();
-    if (!page) return report(page.error(), context);
-    read = {.consistency = read_options.consistency, .revision = number_in(**page, "revision")};
-    const Json& items = list_in(**page, "kvs");
+    const auto page =
+        TRY(KeyPages(context.client, {.prefix = key, .exact = true, .read = read}).next());
+    read = {.consistency = read_options.consistency, .revision = number_in(*page, "revision")};
+    const Json& items = list_in(*page, "kvs");
     if (items.empty()) missing += (missing.empty() ? "" : ", ") + key;
     found.insert(found.end(), items.begin(), items.end());
   }
@@ -100,11 +99,11 @@ ExitCode GetVerb::print_several(const Context& context) const {
   if (context.options.format == OutputFormat::kJson) {
     print_json(list, context);
   } else if (const auto printed = print_rows(list, context); !printed) {
-    return report(printed.error(), context);
+    return std::unexpected(printed.error());
   }
   if (missing.empty()) return ExitCode::kOk;
-  return report({ExitCode::kNotFound, "no such key: " + missing, "'anchorctl ls' lists the keys"},
-                context);
+  return std::unexpected(
+      Failure{ExitCode::kNotFound, "no such key: " + missing, "'anchorctl ls' lists the keys"});
 }
 
 struct ListVerb final : Verb {
@@ -126,14 +125,13 @@ struct ListVerb final : Verb {
   Result<void> check(const GlobalOptions&) const override {
     return check_read_options(read_options);
   }
-  ExitCode run(const Context& context) const override {
-    const auto printed = print_list({.prefix = prefix,
-                                     .keys_only = true,
-                                     .folders = folders,
-                                     .limit = limit,
-                                     .read = read_options},
-                                    context);
-    if (!printed) return report(printed.error(), context);
+  VerbResult run(const Context& context) const override {
+    TRY(print_list({.prefix = prefix,
+                    .keys_only = true,
+                    .folders = folders,
+                    .limit = limit,
+                    .read = read_options},
+                   context));
     return ExitCode::kOk;
   }
 
@@ -155,13 +153,12 @@ struct CountVerb final : Verb {
   Result<void> check(const GlobalOptions&) const override {
     return check_read_options(read_options);
   }
-  ExitCode run(const Context& context) const override {
-    const auto json = count_keys(context.client, prefix, read_options);
-    if (!json) return report(json.error(), context);
+  VerbResult run(const Context& context) const override {
+    const auto json = TRY(count_keys(context.client, prefix, read_options));
     if (context.options.format == OutputFormat::kJson) {
-      print_json(*json, context);
+      print_json(json, context);
     } else {
-      context.console.out << number_in(*json, "count") << "\n";
+      context.console.out << number_in(json, "count") << "\n";
     }
     return ExitCode::kOk;
   }

@@ -259,7 +259,7 @@ struct RecoverVerb final : Verb {
   }
   bool asks_servers() const override { return false; }
   bool needs_credentials() const override { return kept_path && !is_rehearsal; }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   std::expected<std::vector<Survivor>, Failure> read_survivors() const;
   std::expected<Json, Failure> keep(const std::vector<Survivor>& survivors,
@@ -338,25 +338,24 @@ std::expected<Json, Failure> RecoverVerb::keep(const std::vector<Survivor>& surv
   return written;
 }
 
-ExitCode RecoverVerb::run(const Context& context) const {
-  const auto survivors = read_survivors();
-  if (!survivors) return report(survivors.error(), context);
+VerbResult RecoverVerb::run(const Context& context) const {
+  const auto survivors = TRY(read_survivors());
   const bool json = context.options.format == OutputFormat::kJson;
   Json result;
-  for (const Survivor& survivor : *survivors) {
-    const Json& described = result["directories"].emplace_back(survivor_json(survivor, *survivors));
+  for (const Survivor& survivor : survivors) {
+    const Json& described = result["directories"].emplace_back(survivor_json(survivor, survivors));
     if (!json) print_survivor(described, context);
   }
-  const Survivor& best = *std::ranges::max_element(*survivors, {}, &Survivor::rank);
+  const Survivor& best = *std::ranges::max_element(survivors, {}, &Survivor::rank);
   if (!best.data) {
-    return report({ExitCode::kLocalFile,
-                   "no directory is usable: " + best.path + ": " + best.data.error().message,
-                   "'anchorctl snapshot restore' accepts a backup, or a file from a directory's "
-                   "folder snapshots"},
-                  context);
+    return std::unexpected(
+        Failure{ExitCode::kLocalFile,
+                "no directory is usable: " + best.path + ": " + best.data.error().message,
+                "'anchorctl snapshot restore' accepts a backup, or a file from a directory's "
+                "folder snapshots"});
   }
   if (stop.before && !best.data->stopped_early())
-    return report(beyond_log(*stop.before, best.data->applied_index), context);
+    return std::unexpected(beyond_log(*stop.before, best.data->applied_index));
   if (stop.before && !kept_path) warn_of_dropped(*best.data, best.path, context);
   const std::string warning =
       is_rehearsal
@@ -375,15 +374,14 @@ ExitCode RecoverVerb::run(const Context& context) const {
                                 ? ""
                                 : "Nothing was changed. To continue, add: --keep " +
                                       printable(shell_word(best.path)) + " --yes" +
-                                      (known_loss(best, *survivors).empty() ? ""
-                                                                            : " --allow-partial"))
+                                      (known_loss(best, survivors).empty() ? ""
+                                                                           : " --allow-partial"))
                         << "\n";
   }
   if (kept_path) {
-    const auto written = keep(*survivors, context);
-    if (!written) return report(written.error(), context);
-    result["recovered"] = *written;
-    if (!json) print_new_cluster(*written, context);
+    const auto written = TRY(keep(survivors, context));
+    result["recovered"] = written;
+    if (!json) print_new_cluster(written, context);
   }
   if (json) print_json(result, context);
   return ExitCode::kOk;

@@ -56,7 +56,7 @@ struct ReportVerb final : Verb {
     return {};
   }
   bool asks_servers() const override { return sources.empty(); }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   bool reads_file() const {
     std::error_code unknown;
@@ -111,47 +111,43 @@ std::expected<void, Failure> write_report_files(std::span<const ReportFile> file
   return {};
 }
 
-ExitCode ReportVerb::run(const Context& context) const {
+VerbResult ReportVerb::run(const Context& context) const {
   const bool output_is_taken =
       (page && is_standard_output(*page)) || (bug_report && is_standard_output(*bug_report));
   if (output_is_taken && context.console.out_is_terminal) {
-    return report(
-        {ExitCode::kUsage, "standard output is a terminal", "redirect it, or name a file"},
-        context);
+    return std::unexpected(
+        Failure{ExitCode::kUsage, "standard output is a terminal", "redirect it, or name a file"});
   }
-  const auto evidence = gather(context);
-  if (!evidence) return report(evidence.error(), context);
-  const incidents::Findings findings = findings_in(*evidence);
+  const auto evidence = TRY(gather(context));
+  const incidents::Findings findings = findings_in(evidence);
   if (output_is_taken) {
     for (const std::string& note : findings.notes) print_note(note, context);
   } else if (context.options.format == OutputFormat::kJson) {
-    print_json(report_json(*evidence, findings), context);
+    print_json(report_json(evidence, findings), context);
   } else {
-    context.console.out << report_text(*evidence, findings) << std::flush;
+    context.console.out << report_text(evidence, findings) << std::flush;
   }
-  if (!context.console.out.flush()) return report(output_failed(), context);
+  if (!context.console.out.flush()) return std::unexpected(output_failed());
   // The author of a file has accepted what it lacks.
-  if (!evidence->missing.empty() && !reads_file()) {
-    const auto accepted = partial.accept(
-        {ExitCode::kFailed, "the report is incomplete: " + missing_records_text(*evidence),
+  if (!evidence.missing.empty() && !reads_file()) {
+    TRY(partial.accept(
+        {ExitCode::kFailed, "the report is incomplete: " + missing_records_text(evidence),
          page || bug_report ? "no file was written" : ""},
-        context);
-    if (!accepted) return report(accepted.error(), context);
+        context));
   }
   std::vector<ReportFile> files;
-  if (page) files.push_back({*page, incident_page(evidence->records, findings, evidence->period)});
+  if (page) files.push_back({*page, incident_page(evidence.records, findings, evidence.period)});
   if (bug_report) {
-    auto bytes = bug_report_of(*evidence);
+    auto bytes = bug_report_of(evidence);
     if (!bytes) {
-      return report(
-          {ExitCode::kFailed, "cannot write " + *bug_report + ": " + bytes.error().message,
-           "choose a shorter period with --since and --until"},
-          context);
+      return std::unexpected(Failure{ExitCode::kFailed,
+                                     "cannot write " + *bug_report + ": " + bytes.error().message,
+                                     "choose a shorter period with --since and --until"});
     }
     files.push_back({*bug_report, *std::move(bytes)});
   }
-  const auto written = write_report_files(files, context);
-  return written ? ExitCode::kOk : report(written.error(), context);
+  TRY(write_report_files(files, context));
+  return ExitCode::kOk;
 }
 
 }  // namespace

@@ -94,7 +94,7 @@ struct RevertVerb final : Verb {
     if (!undone_revisions.empty()) return {};
     return has_to ? source_flags.check({to}) : failure("--to is required");
   }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   undo::Selection selection() const {
     return {given_key, exact       ? undo::Reach::kKey
@@ -266,13 +266,12 @@ std::expected<void, Failure> RevertVerb::check_skipped(const ShownRevert& shown,
       context);
 }
 
-ExitCode RevertVerb::run(const Context& context) const {
-  auto shown = show_plan(context);
-  if (!shown) return report(shown.error(), context);
-  undo::WritePlan& plan = shown->plan.writes();
-  auto allowed = check_skipped(*shown, context);
+VerbResult RevertVerb::run(const Context& context) const {
+  auto shown = TRY(show_plan(context));
+  undo::WritePlan& plan = shown.plan.writes();
+  auto allowed = check_skipped(shown, context);
   if (allowed) allowed = plan.check_steps();
-  if (!allowed) return report(allowed.error(), context);
+  if (!allowed) return std::unexpected(allowed.error());
   if (plan.size() == 0)
     print_note("there is nothing to write for " + in_quotes(given_key), context);
   if (plan.size() == 0 || dry_run) return ExitCode::kOk;

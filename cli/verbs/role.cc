@@ -74,7 +74,7 @@ struct RoleSetVerb final : RoleVerb {
     }
     return {};
   }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     Json role{{"rights", Json::array()}, {"read", encode(read)}, {"write", encode(write)}};
     for (const RightFlag& right : rights) {
       if (right.given) role["rights"].push_back(right.flag + 2);
@@ -130,7 +130,7 @@ struct RoleSetVerb final : RoleVerb {
 struct RoleListVerb final : Verb {
   static constexpr VerbHelp kHelp{"role list", "show all roles and their permissions",
                                   "anchorctl role list"};
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     return show_access(ask_json(context.client, {.target = "/auth/roles"}), context,
                        [](const Json& answer) { return role_rows(list_in(answer, "roles")); });
   }
@@ -139,7 +139,7 @@ struct RoleListVerb final : Verb {
 struct RoleShowVerb final : RoleVerb {
   static constexpr VerbHelp kHelp{"role show", "show a role's permissions",
                                   "anchorctl role show app"};
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     return show_access(ask_json(context.client, {.target = target()}), context,
                        [](const Json& role) { return role_rows(Json::array({role})); });
   }
@@ -148,7 +148,7 @@ struct RoleShowVerb final : RoleVerb {
 struct RoleRemoveVerb final : RoleVerb {
   static constexpr VerbHelp kHelp{"role remove", "remove a role, also from its users",
                                   "anchorctl role remove app"};
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     return show_done(change_access(HttpMethod::kDelete, target(), {}, context), "removed " + name,
                      context);
   }

@@ -207,7 +207,7 @@ struct RunVerb final : Verb {
     const auto options = service_options();
     return options ? Result<void>() : std::unexpected(options.error());
   }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     const ServiceOptions options = service_options().value_or(given_options);
     Wrapper wrapper(context.console.out, context.console.error);
     const auto code = Service(options, wrapper, context).run();

@@ -70,17 +70,15 @@ struct SettingsVerb final : Verb {
     if (!changes) return std::unexpected(changes.error());
     return {};
   }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     if (!accepts_raise(*parse(), context)) {
-      return report(Failure{ExitCode::kUsage, "not confirmed; nothing was changed",
-                            "with </dev/null, the command does not ask"},
-                    context);
+      return std::unexpected(Failure{ExitCode::kUsage, "not confirmed; nothing was changed",
+                                     "with </dev/null, the command does not ask"});
     }
     const std::string body = parse()->dump(-1, ' ', false, Json::error_handler_t::replace);
     HttpRequestOut request{.target = "/settings"};
     if (words.empty()) {
-      if (const auto current = await_current_state(stale, context); !current)
-        return report(current.error(), context);
+      TRY(await_current_state(stale, context));
     } else {
       request.method = io::HttpMethod::kPut;
       if (force) request.target += "?force=true";
@@ -95,7 +93,7 @@ struct SettingsVerb final : Verb {
       if (failed.code == ExitCode::kUsage && words.size() == 1 &&
           parse()->contains("feature_level"))
         failed.hint = "all members must support the level; 'anchorctl status' shows their versions";
-      return report(failed, context);
+      return std::unexpected(failed);
     }
     if (context.options.format == OutputFormat::kJson) {
       print_json(*answer, context);
@@ -130,16 +128,15 @@ struct CompactVerb final : Verb {
   void declare(Arguments& arguments) override {
     arguments.number("revision", "the oldest revision to keep", {.low = 1}, revision).required();
   }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     const auto answer =
-        ask_json(context.client, {.method = io::HttpMethod::kPost,
-                                  .target = Target("/compact").add("revision", revision).text(),
-                                  .harmless_twice = true});
-    if (!answer) return report(answer.error(), context);
+        TRY(ask_json(context.client, {.method = io::HttpMethod::kPost,
+                                      .target = Target("/compact").add("revision", revision).text(),
+                                      .harmless_twice = true}));
     if (context.options.format == OutputFormat::kJson) {
-      print_json(*answer, context);
+      print_json(answer, context);
     } else {
-      context.console.out << number_in(*answer, "revision") << "\n";
+      context.console.out << number_in(answer, "revision") << "\n";
     }
     return ExitCode::kOk;
   }

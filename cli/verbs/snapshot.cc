@@ -106,25 +106,23 @@ struct SaveVerb final : Verb {
   Result<void> check(const GlobalOptions&) const override {
     return path.empty() ? failure("the name of the file is empty") : Result<void>();
   }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   std::string path;
   Allowance stale = Allowance::stale();
 };
 
-ExitCode SaveVerb::run(const Context& context) const {
+VerbResult SaveVerb::run(const Context& context) const {
   const bool to_output = is_standard_output(path);
   if (to_output && context.console.out_is_terminal)
-    return report(snapshot_on_terminal("name a file"), context);
-  auto sink = Sink::open(path, to_output, context.console);
-  if (!sink) return report(sink.error(), context);
-  const auto saved = download_backup(*sink, stale, context);
-  if (!saved) return report(saved.error(), context);
+    return std::unexpected(snapshot_on_terminal("name a file"));
+  auto sink = TRY(Sink::open(path, to_output, context.console));
+  const auto saved = TRY(download_backup(sink, stale, context));
   // If the snapshot goes to standard output, the summary goes to standard error.
   const Console& given = context.console;
   Console console{.in = given.in, .out = to_output ? given.error : given.out, .error = given.error};
   if (!to_output || !context.options.quiet)
-    print_summary(*saved, {context.options, console, context.client});
+    print_summary(saved, {context.options, console, context.client});
   return ExitCode::kOk;
 }
 
@@ -137,15 +135,14 @@ struct InspectVerb final : Verb {
     arguments.text("file", "FILE|-", "the file; -: read it from standard input", path).required();
   }
   bool asks_servers() const override { return false; }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   std::string path;
 };
 
-ExitCode InspectVerb::run(const Context& context) const {
-  const auto snapshot = load_snapshot(path, context);
-  if (!snapshot) return report(snapshot.error(), context);
-  print_snapshot(*snapshot, context);
+VerbResult InspectVerb::run(const Context& context) const {
+  const auto snapshot = TRY(load_snapshot(path, context));
+  print_snapshot(snapshot, context);
   return ExitCode::kOk;
 }
 
@@ -164,16 +161,13 @@ struct RestoreVerb final : Verb {
   }
   Result<void> check(const GlobalOptions&) const override { return new_cluster.check(); }
   bool asks_servers() const override { return false; }
-  ExitCode run(const Context& context) const override {
-    if (const auto vacant = check_vacant(new_cluster.directory); !vacant)
-      return report(vacant.error(), context);
-    auto snapshot = load_snapshot(path, context);
-    if (!snapshot) return report(snapshot.error(), context);
+  VerbResult run(const Context& context) const override {
+    TRY(check_vacant(new_cluster.directory));
+    auto snapshot = TRY(load_snapshot(path, context));
     const auto written =
-        new_cluster.write(std::move(snapshot->store),
-                          Predecessor{snapshot->meta.cluster_id, snapshot->meta.configuration});
-    if (!written) return report(written.error(), context);
-    print_new_cluster(*written, context);
+        TRY(new_cluster.write(std::move(snapshot.store),
+                              Predecessor{snapshot.meta.cluster_id, snapshot.meta.configuration}));
+    print_new_cluster(written, context);
     return ExitCode::kOk;
   }
 

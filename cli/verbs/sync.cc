@@ -79,7 +79,7 @@ struct SyncVerb final : Verb {
     }
     return {};
   }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   // Makes the plan, and shows it.
   std::expected<SyncPlan, Failure> show_plan(const config::SourceFolder& source,
@@ -193,33 +193,29 @@ void SyncVerb::print_result(const SyncPlan& plan, std::uint64_t revision,
   }
 }
 
-ExitCode SyncVerb::run(const Context& context) const {
-  const auto source = config::read_source_folder(folder, prefix, excluded, all_files);
-  if (!source) return report(source.error(), context);
+VerbResult SyncVerb::run(const Context& context) const {
+  const auto source = TRY(config::read_source_folder(folder, prefix, excluded, all_files));
   std::vector<std::string> gaps;
-  for (const auto& [path, gap] : source->scan.gaps) gaps.push_back(describe_gap(path, gap));
-  if (const auto whole = config::accept_gaps(gaps, partial, context); !whole)
-    return report(whole.error(), context);
-  config::note_left_out(source->scan, context);
-  auto plan = show_plan(*source, context);
-  if (!plan) return report(plan.error(), context);
+  for (const auto& [path, gap] : source.scan.gaps) gaps.push_back(describe_gap(path, gap));
+  TRY(config::accept_gaps(gaps, partial, context));
+  config::note_left_out(source.scan, context);
+  auto plan = TRY(show_plan(source, context));
   if (only_checks) {
-    print_result(*plan, 0, context);
-    const std::uint64_t count = plan->writes.size() + plan->blocked.count();
+    print_result(plan, 0, context);
+    const std::uint64_t count = plan.writes.size() + plan.blocked.count();
     if (count == 0) return ExitCode::kOk;
-    if (plan->blocked.count() > 0) print_warning(describe_blocked(*plan), context);
-    return report({ExitCode::kConditionFailed,
-                   grouped(count) + (count == 1 ? " key differs" : " keys differ") + " from " +
-                       folder + " at revision " + std::to_string(plan->revision)},
-                  context);
+    if (plan.blocked.count() > 0) print_warning(describe_blocked(plan), context);
+    return std::unexpected(Failure{ExitCode::kConditionFailed,
+                                   grouped(count) + (count == 1 ? " key differs" : " keys differ") +
+                                       " from " + folder + " at revision " +
+                                       std::to_string(plan.revision)});
   }
-  if (const auto allowed = check_plan(*plan, source->files, context); !allowed)
-    return report(allowed.error(), context);
-  const auto revision = plan->writes.size() > 0 ? plan->writes.apply() : 0;
-  if (revision) print_result(*plan, *revision, context);
+  TRY(check_plan(plan, source.files, context));
+  const auto revision = plan.writes.size() > 0 ? plan.writes.apply() : 0;
+  if (revision) print_result(plan, *revision, context);
   context.console.out.flush();
   const ExitCode code = revision ? ExitCode::kOk : report(revision.error(), context);
-  plan->writes.print_undo({prefix});
+  plan.writes.print_undo({prefix});
   return code;
 }
 

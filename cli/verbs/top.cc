@@ -45,7 +45,7 @@ struct TopVerb final : Verb {
     if (options.format == OutputFormat::kRaw) return failure("top does not support -o raw");
     return {};
   }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   bool once = false;
   bool read_only = false;
@@ -54,7 +54,7 @@ struct TopVerb final : Verb {
 };
 
 // Shows the current state of the cluster: interactively on a terminal, otherwise as lines.
-ExitCode TopVerb::run(const Context& context) const {
+VerbResult TopVerb::run(const Context& context) const {
   const GlobalOptions& options = context.options;
   const Console& console = context.console;
   top::Model model{.cluster = top::Cluster(options.endpoints, options.security.explicit_scheme())};

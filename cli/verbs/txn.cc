@@ -65,37 +65,32 @@ struct TransactionVerb final : Verb {
         .required();
     partial.declare(arguments, "exit with 0 although a get has more keys than the answer holds");
   }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   std::string file;
   Allowance partial = Allowance::partial();
 };
 
-ExitCode TransactionVerb::run(const Context& context) const {
-  const auto body = read_input(file, context.console);
-  if (!body) return report(body.error(), context);
-  const auto reply = send_transaction(context.client, *body);
-  if (!reply) return report(reply.error(), context);
-  const auto answer = json_of(*reply);
-  if (!answer) return report(answer.error(), context);
+VerbResult TransactionVerb::run(const Context& context) const {
+  const auto body = TRY(read_input(file, context.console));
+  const auto reply = TRY(send_transaction(context.client, body));
+  const auto answer = TRY(json_of(reply));
   if (context.options.format == OutputFormat::kTable) {
     std::vector<std::vector<Cell>> rows;
-    for (const Json& result : list_in(*answer, "results")) {
-      const auto added = add_rows(result, context.console, rows);
-      if (!added) return report(added.error(), context);
+    for (const Json& result : list_in(answer, "results")) {
+      TRY(add_rows(result, context.console, rows));
     }
-    context.console.out << number_in(*answer, "revision") << "\n";
+    context.console.out << number_in(answer, "revision") << "\n";
     print_table(rows, context);
   } else {
-    print_json(*answer, context);
+    print_json(answer, context);
   }
-  const bool holds = answer->value("succeeded", Json(false)) == true;
-  const std::string lack = shortened_gets(*body, holds ? "success" : "failure", *answer);
+  const bool holds = answer.value("succeeded", Json(false)) == true;
+  const std::string lack = shortened_gets(body, holds ? "success" : "failure", answer);
   if (holds) return exit_code_for(lack, partial, context);
   if (!lack.empty()) print_warning(lack, context);
-  return report({ExitCode::kConditionFailed, "a comparison does not hold",
-                 "the operations of 'failure' were carried out"},
-                context);
+  return std::unexpected(Failure{ExitCode::kConditionFailed, "a comparison does not hold",
+                                 "the operations of 'failure' were carried out"});
 }
 
 }  // namespace

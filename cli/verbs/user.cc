@@ -77,10 +77,10 @@ AccessRows user_rows(const Json& users) {
 }
 
 // Prints only the token on standard output, so that a script can capture it.
-ExitCode print_token(const AccessAnswer& answer, const Context& context) {
-  if (!answer) return report(answer.error(), context);
+VerbResult print_token(const AccessAnswer& answer, const Context& context) {
+  if (!answer) return std::unexpected(answer.error());
   const std::string token = printable(text_in(*answer, "token"));
-  if (token.empty()) return report(foreign_reply("token"), context);
+  if (token.empty()) return std::unexpected(foreign_reply("token"));
   const std::string id = std::to_string(number_in(*answer, "token_id"));
   const std::string user = text_in(*answer, "name");
   const std::string name = "token " + id + " of " + user;
@@ -91,10 +91,10 @@ ExitCode print_token(const AccessAnswer& answer, const Context& context) {
     show_done(answer, token, context);
   }
   if (context.console.out.flush()) return ExitCode::kOk;
-  return report({ExitCode::kFailed, name + " was created, but is lost: " + output_failed().cause,
-                 "root can add another with 'anchorctl user token " + shell_word(user) +
-                     " --add', and remove this one with --revoke " + id},
-                context);
+  return std::unexpected(
+      Failure{ExitCode::kFailed, name + " was created, but is lost: " + output_failed().cause,
+              "root can add another with 'anchorctl user token " + shell_word(user) +
+                  " --add', and remove this one with --revoke " + id});
 }
 
 // A verb about one user.
@@ -107,7 +107,7 @@ struct UserVerb : Verb {
     return "/auth/users/" + (kv::valid_user_name(name) ? name : io::percent_encoded(name));
   }
 
-  ExitCode show_token(AccessAnswer answer, const Context& context) const {
+  VerbResult show_token(AccessAnswer answer, const Context& context) const {
     if (!answer && answer.error().code == ExitCode::kUnknown) {
       answer.error().hint = "check with 'anchorctl user show " + shell_word(name) +
                             "'. A lost token cannot be shown: 'anchorctl user token " +
@@ -131,12 +131,11 @@ struct UserAddVerb final : UserVerb {
     given_fields.declare(arguments);
     arguments.flag("--no-token", "create no token, for a user with a client certificate", no_token);
   }
-  ExitCode run(const Context& context) const override {
-    auto fields = given_fields.read(name, context.console);
-    if (!fields) return report(fields.error(), context);
+  VerbResult run(const Context& context) const override {
+    auto fields = TRY(given_fields.read(name, context.console));
     const bool with_token = !no_token && !given_fields.sets_password();
-    (*fields)["token"] = with_token;
-    const auto answer = change_access(HttpMethod::kPost, target(), *fields, context);
+    fields["token"] = with_token;
+    const auto answer = change_access(HttpMethod::kPost, target(), fields, context);
     return with_token ? show_token(answer, context) : show_done(answer, "added " + name, context);
   }
 
@@ -159,11 +158,10 @@ struct UserSetVerb final : UserVerb {
     if (given_fields.sets_roles || given_fields.sets_password() || no_password) return {};
     return failure("nothing to change: use --role, --password, --password-file or --no-password");
   }
-  ExitCode run(const Context& context) const override {
-    auto fields = given_fields.read(name, context.console);
-    if (!fields) return report(fields.error(), context);
-    if (no_password) (*fields)["remove_password"] = true;
-    return show_done(change_access(HttpMethod::kPut, target(), *fields, context), "changed " + name,
+  VerbResult run(const Context& context) const override {
+    auto fields = TRY(given_fields.read(name, context.console));
+    if (no_password) fields["remove_password"] = true;
+    return show_done(change_access(HttpMethod::kPut, target(), fields, context), "changed " + name,
                      context);
   }
 
@@ -187,7 +185,7 @@ struct UserTokenVerb final : UserVerb {
     // The value is not shown, because it may be the token itself.
     return failure("--revoke takes the token's id, a number that 'anchorctl user list' shows");
   }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     const std::string tokens = target() + "/tokens";
     if (add) return show_token(change_access(HttpMethod::kPost, tokens, {}, context), context);
     return show_done(change_access(HttpMethod::kDelete, tokens + "/" + *revoke, {}, context),
@@ -210,24 +208,24 @@ struct UserPasswordVerb final : Verb {
     arguments.text("--password-file", "FILE|-", "read the new password from a file (default: ask)",
                    new_fields.password_file);
   }
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     const Security& security = context.options.security;
     const std::string user = name.empty() ? security.user : name;
-    if (user.empty()) return report({ExitCode::kUsage, "name your user, or give --user"}, context);
-    const auto old = old_file ? read_password_file(*old_file, context.console)
-                     : user == security.user
-                         ? security.password
-                         : ask_password("old password of " + printable(user), context.console,
-                                        "use --old-password-file");
-    if (!old) return report(old.error(), context);
+    if (user.empty())
+      return std::unexpected(Failure{ExitCode::kUsage, "name your user, or give --user"});
+    const auto old =
+        TRY(old_file                ? read_password_file(*old_file, context.console)
+            : user == security.user ? security.password
+                                    : ask_password("old password of " + printable(user),
+                                                   context.console, "use --old-password-file"));
     UserFields asked = new_fields;
     asked.asks_password = !asked.password_file;
-    auto fields = asked.read(user, context.console);
-    if (!fields) return report(fields.error(), context);
-    if (!valid_utf8(user + *old))
-      return report({ExitCode::kUsage, "the name or the old password is not in UTF-8"}, context);
-    fields->update({{"user", user}, {"old_password", *old}});
-    return show_done(change_access(HttpMethod::kPost, "/auth/password", *fields, context),
+    auto fields = TRY(asked.read(user, context.console));
+    if (!valid_utf8(user + old))
+      return std::unexpected(
+          Failure{ExitCode::kUsage, "the name or the old password is not in UTF-8"});
+    fields.update({{"user", user}, {"old_password", old}});
+    return show_done(change_access(HttpMethod::kPost, "/auth/password", fields, context),
                      "changed the password of " + printable(user), context);
   }
 
@@ -241,7 +239,7 @@ struct UserRotateVerb final : Verb {
       "user rotate", "replace your own token, and print the new one; needs no permission",
       "umask 077                                  keeps the new file from other users\n"
       "ANCHOR_TOKEN=$(cat token) anchorctl user rotate > token.new && mv token.new token"};
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     auto answer = change_access(HttpMethod::kPost, "/auth/token", {}, context);
     if (!answer && answer.error().code == ExitCode::kUnknown) {
       answer.error().hint =
@@ -254,7 +252,7 @@ struct UserRotateVerb final : Verb {
 
 struct UserListVerb final : Verb {
   static constexpr VerbHelp kHelp{"user list", "show all users", "anchorctl user list"};
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     return show_access(ask_json(context.client, {.target = "/auth/users"}), context,
                        [](const Json& answer) { return user_rows(list_in(answer, "users")); });
   }
@@ -263,7 +261,7 @@ struct UserListVerb final : Verb {
 struct UserShowVerb final : UserVerb {
   static constexpr VerbHelp kHelp{"user show", "show a user's roles and the ids of its tokens",
                                   "anchorctl user show shop"};
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     return show_access(ask_json(context.client, {.target = target()}), context,
                        [](const Json& user) { return user_rows(Json::array({user})); });
   }
@@ -272,7 +270,7 @@ struct UserShowVerb final : UserVerb {
 struct UserRemoveVerb final : UserVerb {
   static constexpr VerbHelp kHelp{"user remove", "remove a user with its tokens and password",
                                   "anchorctl user remove shop"};
-  ExitCode run(const Context& context) const override {
+  VerbResult run(const Context& context) const override {
     return show_done(change_access(HttpMethod::kDelete, target(), {}, context), "removed " + name,
                      context);
   }

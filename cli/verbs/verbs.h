@@ -32,7 +32,7 @@ struct Verb {
   virtual bool asks_servers() const { return true; }
   // Returns whether to check the certificates, and to ask for a password, before run().
   virtual bool needs_credentials() const { return asks_servers(); }
-  virtual ExitCode run(const Context& context) const = 0;
+  virtual VerbResult run(const Context& context) const = 0;
 
   VerbHelp help{};
 };

@@ -13,10 +13,10 @@ struct VersionVerb final : Verb {
   static constexpr VerbHelp kHelp{"version", "print the versions of anchorctl and its libraries",
                                   "anchorctl version"};
   bool asks_servers() const override { return false; }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 };
 
-ExitCode VersionVerb::run(const Context& context) const {
+VerbResult VersionVerb::run(const Context& context) const {
   const std::string version(program_version());
   const std::string commit(program_commit());
   const std::string curl = curl_version_info(CURLVERSION_NOW)->version;

@@ -114,7 +114,7 @@ struct WatchVerb final : Verb {
     if (key.empty() && !prefix) return failure("the key is empty");
     return {};
   }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   std::string key;
   std::vector<std::string> command;
@@ -125,7 +125,7 @@ struct WatchVerb final : Verb {
   std::optional<std::uint64_t> count;
 };
 
-ExitCode WatchVerb::run(const Context& context) const {
+VerbResult WatchVerb::run(const Context& context) const {
   WatchOutput output(command, passes_credentials, count, context);
   // Otherwise the client would print a note for endpoints that are down at each attempt.
   GlobalOptions options = context.options;
@@ -137,23 +137,22 @@ ExitCode WatchVerb::run(const Context& context) const {
                ? ask_json(client, {.target = revision_target().text()})
                : count_keys(client, key, {});
   };
-  const auto now = from ? Json{{"revision", *from - 1}} : read_revision();
-  if (!now) return report(now.error(), context);
+  const auto now = TRY(from ? Json{{"revision", *from - 1}} : read_revision());
   client.learn_endpoints(options.timeout / 4);
   const WatchQuery query{.key = key,
                          .prefix = prefix,
                          .previous = previous,
-                         .from = number_in(*now, "revision") + 1,
+                         .from = number_in(now, "revision") + 1,
                          .note = [&](const std::string& text) { print_note(text, context); }};
   if (!prefix && key.ends_with('/'))
     print_note("this watches one key; for all keys that begin with it, add --prefix", context);
-  const auto ended = follow_changes(
-      client, query, [&](const std::string& type, const Json& change) -> WatchGoesOn {
-        const auto shown = output.take(type, change);
-        if (!shown) return std::unexpected(shown.error());
-        return !output.complete();
-      });
-  return ended ? ExitCode::kOk : report(ended.error(), context);
+  TRY(follow_changes(client, query,
+                     [&](const std::string& type, const Json& change) -> WatchGoesOn {
+                       const auto shown = output.take(type, change);
+                       if (!shown) return std::unexpected(shown.error());
+                       return !output.complete();
+                     }));
+  return ExitCode::kOk;
 }
 
 }  // namespace

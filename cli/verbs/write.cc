@@ -106,7 +106,7 @@ struct PutVerb final : Verb {
         .excludes("--ttl");
     arguments.flag("--yes", "do not ask for confirmation if this breaks a lock", yes);
   }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   using Reply = std::expected<HttpReplyIn, Failure>;
 
@@ -162,18 +162,16 @@ PutVerb::Reply PutVerb::keep_lease(std::string_view value, const Context& contex
   }
 }
 
-ExitCode PutVerb::run(const Context& context) const {
-  const auto sure = confirm_broken_locks({.key = key}, yes, context);
-  if (!sure) return report(sure.error(), context);
-  const auto value = read_value(context);
-  if (!value) return report(value.error(), context);
-  const auto reply = keeps_lease ? keep_lease(*value, context)
-                                 : put_key(context.client, key, *value, write_options, put_lease);
-  if (!reply) return report(reply.error(), context);
-  const auto lease = number_header(*reply, "Anchor-Lease");
-  if (!lease) return report(lease.error(), context);
-  const auto failed = print_write(*reply, write_options.previous, {{"lease", *lease}}, context);
-  return failed ? report(*failed, context) : ExitCode::kOk;
+VerbResult PutVerb::run(const Context& context) const {
+  TRY(confirm_broken_locks({.key = key}, yes, context));
+  const auto value = TRY(read_value(context));
+  const auto reply =
+      TRY(keeps_lease ? keep_lease(value, context)
+                      : put_key(context.client, key, value, write_options, put_lease));
+  const auto lease = TRY(number_header(reply, "Anchor-Lease"));
+  const auto failed = print_write(reply, write_options.previous, {{"lease", lease}}, context);
+  if (failed) return std::unexpected(*failed);
+  return ExitCode::kOk;
 }
 
 struct CompareAndSetVerb final : Verb {
@@ -188,7 +186,7 @@ struct CompareAndSetVerb final : Verb {
         .required();
     arguments.flag("--yes", "do not ask for confirmation if this breaks a lock", yes);
   }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
   std::string key;
   std::string expected;
@@ -196,29 +194,25 @@ struct CompareAndSetVerb final : Verb {
   bool yes = false;
 };
 
-ExitCode CompareAndSetVerb::run(const Context& context) const {
-  const auto sure = confirm_broken_locks({.key = key}, yes, context);
-  if (!sure) return report(sure.error(), context);
-  const auto value = value_of(given_value, context.console);
-  if (!value) return report(value.error(), context);
+VerbResult CompareAndSetVerb::run(const Context& context) const {
+  TRY(confirm_broken_locks({.key = key}, yes, context));
+  const auto value = TRY(value_of(given_value, context.console));
   Json compare{{"target", "value"}, {"op", "="}};
   io::put_bytes(compare, "key", "key_encoding", key);
   put_value(compare, expected);
   Json put{{"op", "put"}};
   io::put_bytes(put, "key", "key_encoding", key);
-  put_value(put, *value);
+  put_value(put, value);
   const std::string body =
       Json{{"compare", Json::array({compare})}, {"success", Json::array({put})}}.dump();
-  const auto reply = send_transaction(context.client, body);
-  if (!reply) return report(reply.error(), context);
-  const auto answer = json_of(*reply);
-  if (!answer) return report(answer.error(), context);
-  if (answer->value("succeeded", Json(false)) != true) {
-    return report({ExitCode::kConditionFailed, "the key has another value, or does not exist",
-                   "'anchorctl get KEY' shows it"},
-                  context);
+  const auto reply = TRY(send_transaction(context.client, body));
+  const auto answer = TRY(json_of(reply));
+  if (answer.value("succeeded", Json(false)) != true) {
+    return std::unexpected(Failure{ExitCode::kConditionFailed,
+                                   "the key has another value, or does not exist",
+                                   "'anchorctl get KEY' shows it"});
   }
-  const std::uint64_t revision = number_in(*answer, "revision");
+  const std::uint64_t revision = number_in(answer, "revision");
   if (context.options.format == OutputFormat::kJson) {
     print_json({{"revision", revision}}, context);
   } else {
@@ -253,10 +247,10 @@ struct DeleteVerb final : Verb {
     if (key.empty() && !prefix) return failure("the key is empty");
     return {};
   }
-  ExitCode run(const Context& context) const override;
+  VerbResult run(const Context& context) const override;
 
-  ExitCode delete_key(const Context& context) const;
-  ExitCode delete_prefix(const Context& context) const;
+  VerbResult delete_key(const Context& context) const;
+  VerbResult delete_prefix(const Context& context) const;
 
   std::string key;
   WriteOptions write_options;
@@ -265,25 +259,24 @@ struct DeleteVerb final : Verb {
   bool yes = false;
 };
 
-ExitCode DeleteVerb::run(const Context& context) const {
+VerbResult DeleteVerb::run(const Context& context) const {
   if (!dry_run) {
     return prefix ? delete_prefix(context) : delete_key(context);
   }
-  const auto printed = print_list({.prefix = key, .exact = !prefix, .keys_only = true}, context);
-  if (!printed) return report(printed.error(), context);
-  return *printed > 0 ? ExitCode::kOk : report(no_such_key(), context);
+  const auto printed =
+      TRY(print_list({.prefix = key, .exact = !prefix, .keys_only = true}, context));
+  if (printed == 0) return std::unexpected(no_such_key());
+  return ExitCode::kOk;
 }
 
-ExitCode DeleteVerb::delete_key(const Context& context) const {
-  const auto sure = confirm_broken_locks({.key = key}, yes, context);
-  if (!sure) return report(sure.error(), context);
-  const auto reply = erase_key(context.client, key, write_options);
-  if (!reply) return report(reply.error(), context);
-  const auto deleted = number_header(*reply, "Anchor-Deleted");
-  if (!deleted) return report(deleted.error(), context);
-  if (*deleted == 0) return report(no_such_key(), context);
-  const auto failed = print_write(*reply, write_options.previous, {{"deleted", *deleted}}, context);
-  return failed ? report(*failed, context) : ExitCode::kOk;
+VerbResult DeleteVerb::delete_key(const Context& context) const {
+  TRY(confirm_broken_locks({.key = key}, yes, context));
+  const auto reply = TRY(erase_key(context.client, key, write_options));
+  const auto deleted = TRY(number_header(reply, "Anchor-Deleted"));
+  if (deleted == 0) return std::unexpected(no_such_key());
+  const auto failed = print_write(reply, write_options.previous, {{"deleted", deleted}}, context);
+  if (failed) return std::unexpected(*failed);
+  return ExitCode::kOk;
 }
 
 // Returns the answer in the format of DELETE /kv/.
@@ -314,35 +307,33 @@ std::expected<Json, Failure> erase_counted_keys(Client& client, const std::strin
               {"deleted", number_in(results[0], "deleted")}};
 }
 
-ExitCode DeleteVerb::delete_prefix(const Context& context) const {
+VerbResult DeleteVerb::delete_prefix(const Context& context) const {
   if (key.empty() && !yes && !asks_first(context.console)) {
-    return report({ExitCode::kUsage, "del: the prefix is empty, which selects all keys",
-                   "is a variable not set? --yes deletes all keys"},
-                  context);
+    return std::unexpected(Failure{ExitCode::kUsage,
+                                   "del: the prefix is empty, which selects all keys",
+                                   "is a variable not set? --yes deletes all keys"});
   }
   const Written written{.key = key, .prefix = true};
-  const auto locks = warn_of_broken_locks(written, context);
-  if (!locks) return report(locks.error(), context);
+  TRY(warn_of_broken_locks(written, context));
   std::optional<std::uint64_t> counted_at;
   if (!yes && asks_first(context.console)) {
     const auto count = count_keys(context.client, key, {});
-    if (!count && !count.error().forbidden()) return report(count.error(), context);
+    if (!count && !count.error().forbidden()) return std::unexpected(count.error());
     const std::string question = "delete " + (count ? grouped(number_in(*count, "count")) : "all") +
                                  " keys that begin with '" + printable(key) + "'?";
     if (!confirmed(question, context.console)) {
-      return report({ExitCode::kFailed, "nothing was deleted", "use --yes to skip the question"},
-                    context);
+      return std::unexpected(
+          Failure{ExitCode::kFailed, "nothing was deleted", "use --yes to skip the question"});
     }
     if (count) counted_at = number_in(*count, "revision");
   }
-  const auto answer = counted_at ? erase_counted_keys(context.client, key, *counted_at)
-                                 : erase_prefix(context.client, key);
-  if (!answer) return report(answer.error(), context);
-  if (number_in(*answer, "deleted") == 0) return report(no_such_key(), context);
+  const auto answer = TRY(counted_at ? erase_counted_keys(context.client, key, *counted_at)
+                                     : erase_prefix(context.client, key));
+  if (number_in(answer, "deleted") == 0) return std::unexpected(no_such_key());
   if (context.options.format == OutputFormat::kJson) {
-    print_json(*answer, context);
+    print_json(answer, context);
   } else {
-    context.console.out << number_in(*answer, "revision") << "\n";
+    context.console.out << number_in(answer, "revision") << "\n";
   }
   return ExitCode::kOk;
 }
