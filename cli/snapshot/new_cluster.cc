@@ -76,7 +76,10 @@ Result<void> NewCluster::check() const {
 
 std::expected<Json, Failure> NewCluster::write(kv::Store store,
                                                const std::optional<Predecessor>& predecessor,
+                                               const Context& context,
                                                const Approve& approve) const {
+  const std::uint64_t old_level = store.settings().feature_level;
+  store.raise_to_lowest_level();
   raft::Member first = member;
   if (auto address = io::parse_host_port(first.address); address && first.http_address.empty()) {
     address->port += kHttpPortDistance;
@@ -112,7 +115,15 @@ std::expected<Json, Failure> NewCluster::write(kv::Store store,
         return {};
       });
   if (!created) return std::unexpected(created.error());
+  note_raise(old_level, kv::kLowestLevel, context);
   return description;
+}
+
+void note_raise(std::uint64_t from, std::uint64_t to, const Context& context) {
+  if (from >= kv::kLowestLevel) return;
+  print_note("the source has feature level " + std::to_string(from) +
+                 "; the new cluster has level " + std::to_string(to) + ", with compression=0",
+             context);
 }
 
 void print_new_cluster(const Json& description, const Context& context) {

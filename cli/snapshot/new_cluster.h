@@ -35,12 +35,16 @@ struct NewCluster {
   Result<void> check() const;
 
   // Writes the directory. Returns a description, with the command that starts the server.
+  // A store below kv::kLowestLevel is raised to that level.
   // `approve` is called when the store has been freed. If it fails, nothing is left.
   using Approve = std::function<std::expected<void, Failure>()>;
   std::expected<nlohmann::ordered_json, Failure> write(
-      kv::Store store, const std::optional<Predecessor>& predecessor,
+      kv::Store store, const std::optional<Predecessor>& predecessor, const Context& context,
       const Approve& approve = {}) const;
 };
+
+// Tells the user if data of the level `from` had to be raised for a new cluster of the level `to`.
+void note_raise(std::uint64_t from, std::uint64_t to, const Context& context);
 
 // Prints the result of NewCluster::write(), and what to do next.
 void print_new_cluster(const nlohmann::ordered_json& description, const Context& context);

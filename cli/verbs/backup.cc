@@ -308,7 +308,7 @@ VerbResult BackupRestoreVerb::run(const Context& context) const {
     if (accepts_open || !drops.value_or(true)) return {};
     return std::unexpected(backup::open_cluster_refusal(revision, drops));
   };
-  const auto written = TRY(cluster.write(std::move(replay).take_store(), old, approve));
+  const auto written = TRY(cluster.write(std::move(replay).take_store(), old, context, approve));
   description.update(written);
   print_new_cluster(description, context);
   warn_of_access(access, drops, context);

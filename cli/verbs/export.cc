@@ -42,6 +42,7 @@ std::expected<storage::Snapshot, Failure> download_state(const Allowance& stale,
 std::expected<void, Failure> export_for_etcd(storage::Snapshot state, Sink& sink,
                                              const Context& context) {
   const std::string warning = io::etcd_password_warning(state.store.access());
+  state.store.raise_to_lowest_level();
   io::EtcdSnapshotWriter writer(state.meta, std::move(state.store));
   const std::uint64_t all_bytes = writer.remaining_bytes();
   ProgressBar bar(context);

@@ -190,7 +190,9 @@ VerbResult ImportVerb::write_directory(const io::KeySet& keys, const Context& co
   const auto written = TRY(new_cluster.write(
       *std::move(store),
       origin ? std::optional(Predecessor{origin->meta.cluster_id, origin->meta.configuration})
-             : std::nullopt));
+             : std::nullopt,
+      context));
+  if (origin) note_raise(origin->settings.feature_level, settings.feature_level, context);
   print_new_cluster(written, context);
   return ExitCode::kOk;
 }
@@ -230,7 +232,7 @@ VerbResult ImportVerb::run(const Context& context) const {
   if (!asks_servers()) {
     TRY(check_vacant(new_cluster.directory));
   }
-  io::KeySet keys(renaming, feature_level.value_or(kv::kFeatureLevel));
+  io::KeySet keys(renaming);
   if (without_users) keys.leave_out_users();
   // Other sources and other names could bring other rules for compression.
   if (!asks_servers() && given_sources.paths.size() == 1 && renaming.strip.empty() &&

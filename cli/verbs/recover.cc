@@ -332,7 +332,8 @@ std::expected<Json, Failure> RecoverVerb::keep(const std::vector<Survivor>& surv
         Failure{ExitCode::kUsage, "not confirmed; nothing was written", "add --yes"});
   }
   const Predecessor old{kept.data->cluster_id, kept.data->log.configuration(), true};
-  auto written = cluster.write(kept.data->state, is_rehearsal ? std::nullopt : std::optional(old));
+  auto written =
+      cluster.write(kept.data->state, is_rehearsal ? std::nullopt : std::optional(old), context);
   if (!written && written.error().code == ExitCode::kLocalFile)
     written.error().hint += " --into DIR writes elsewhere";
   return written;

@@ -164,9 +164,9 @@ struct RestoreVerb final : Verb {
   VerbResult run(const Context& context) const override {
     TRY(check_vacant(new_cluster.directory));
     auto snapshot = TRY(load_snapshot(path, context));
-    const auto written =
-        TRY(new_cluster.write(std::move(snapshot.store),
-                              Predecessor{snapshot.meta.cluster_id, snapshot.meta.configuration}));
+    const auto written = TRY(new_cluster.write(
+        std::move(snapshot.store),
+        Predecessor{snapshot.meta.cluster_id, snapshot.meta.configuration}, context));
     print_new_cluster(written, context);
     return ExitCode::kOk;
   }

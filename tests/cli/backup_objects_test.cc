@@ -16,6 +16,7 @@
 #include "tests/cli/run_cli.h"
 #include "tests/core/kv/compressed_values.h"
 #include "tests/io/temporary_directory.h"
+#include "tests/paths.h"
 
 namespace anchor::cli::backup::backup_objects_test {
 namespace {
@@ -91,6 +92,11 @@ class BackupObjects : public testing::Test {
     write(cluster_folder(kCluster, layout_at(state.settings().feature_level)) +
               SnapshotObject{index, 1, time_ms, ".zst"}.name(),
           bytes);
+  }
+  // Stores a golden snapshot of level 1. "empty" is at index 1, and "few_keys" at index 9.
+  void write_old_snapshot(std::uint64_t index, const std::string& golden_name) {
+    write(cluster_folder(kCluster) + SnapshotObject{index, 1, 1, ".zst"}.name(),
+          file_text(source_path("fuzz/corpus/snapshot/" + golden_name)));
   }
   // Replaces the log from entry 2 on.
   void write_log(const std::vector<kv::Command>& commands, Layout layout = Layout::kFirst) {
@@ -228,7 +234,7 @@ TEST_F(BackupObjects, DamagedListOfKeptSnapshotsLetsNoneExpire) {
 }
 
 TEST_F(BackupObjects, VerificationFindsSoundObjectsWithWrongData) {
-  write_snapshot(1, kv::Store());
+  write_old_snapshot(1, "empty");
   const kv::Command check(kv::CheckDigest{2});
   kv::Store checked;
   checked.apply(check);
@@ -246,13 +252,15 @@ TEST_F(BackupObjects, ReadersAvoidASnapshotWithWrongData) {
   const kv::Command first(kv::CheckDigest{2});
   const kv::Command second(kv::CheckDigest{3});
   kv::Store right;
+  right.raise_to_lowest_level();
   write_snapshot(1, right);
   right.apply(first);
   kv::Store wrong = right;
   wrong.skip_ahead(5);
   write_snapshot(2, wrong);
   right.apply(second);
-  write_log({first, second, kv::Command(kv::JudgeDigest{3, right.digest_check().digest})});
+  write_log({first, second, kv::Command(kv::JudgeDigest{3, right.digest_check().digest})},
+            Layout::kSecond);
   const auto exported = run_cli({"export", "--from", directory_.path()});
   EXPECT_EQ(exported.code, ExitCode::kOk);
   EXPECT_TRUE(exported.error.contains("0002-r1-t1.zst came from a server with wrong data"))
@@ -276,11 +284,12 @@ TEST_F(BackupObjects, BothLayoutsFormOneSpanAndExpire) {
 }
 
 TEST_F(BackupObjects, LogDoesNotContinuePlainSnapshotFromAfterTheRaise) {
-  write_snapshot(1, kv::Store());
-  write_snapshot(3, kv::compressing_store().lowered_to(5));
-  write_log({kv::Command(kv::ChangeSettings{{{"feature_level", 6}}}),
-             kv::Command(kv::dictionary_numbered(1)), compressed_put("a")},
-            Layout::kSecond);
+  write_old_snapshot(1, "empty");
+  write_old_snapshot(9, "few_keys");
+  std::vector<kv::Command> log{kv::Command(kv::ChangeSettings{{{"feature_level", 6}}}),
+                               kv::Command(kv::dictionary_numbered(1))};
+  log.resize(9, compressed_put("a"));
+  write_log(log, Layout::kSecond);
   EXPECT_EQ(problems(), std::vector<std::string>());
   EXPECT_TRUE(export_all().out.contains(std::string(200, 'x')));
 
@@ -291,11 +300,10 @@ TEST_F(BackupObjects, LogDoesNotContinuePlainSnapshotFromAfterTheRaise) {
 }
 
 TEST_F(BackupObjects, LogDoesNotContinueSnapshotOfLevel6FromAfterTheRaiseTo7) {
-  kv::Store state = kv::compressing_store();
+  const kv::Store state = kv::compressing_store();
   write_snapshot(1, state);
   const kv::Command raise(kv::ChangeSettings{{{"feature_level", 7}}});
-  state.apply(raise);
-  write_snapshot(2, state.lowered_to(6));
+  write_snapshot(2, state);
   write_log({raise, compressed_put("a")}, layout_at(7));
   EXPECT_EQ(problems(), std::vector<std::string>());
   EXPECT_EQ(catalog().spans().at(0).snapshots.size(), 1U);
@@ -360,7 +368,10 @@ TEST_F(BackupObjects, JumpThatRebootHasUndoneKeepsNothingLonger) {
 // The agent and the leader share a clock. Each write puts its own Unix time into the key "a".
 class BackupClocks : public BackupObjects {
  protected:
-  void SetUp() override { add_snapshot(10'000); }
+  void SetUp() override {
+    state_.raise_to_lowest_level();
+    add_snapshot(10'000);
+  }
   void add_snapshot(std::uint64_t second) { write_snapshot(index_, state_, 1000 * second); }
   void add_segment(const std::vector<std::uint32_t>& seconds) {
     SegmentObject segment{.first = index_ + 1, .gap_from = index_ == 1 ? 1U : 0U, .suffix = ".zst"};
@@ -376,6 +387,7 @@ class BackupClocks : public BackupObjects {
       segment.reached = {state_.revision().value(), time_ms};
     }
     segment.last = index_;
+    segment.layout = Layout::kSecond;
     write(path_of(kCluster, segment), bytes);
   }
   void add_segments(const std::vector<std::uint32_t>& seconds) {

@@ -72,7 +72,7 @@ std::string used_by_etcd(const std::string& file) {
 Result<kv::Store> imported(const std::string& file, io::KeySet::Renaming renaming = {}) {
   io::KeySet keys(std::move(renaming));
   EXPECT_TRUE(io::read_etcd(io::Bolt::open(file).value(), keys));
-  return keys.to_store(keys.origin() ? keys.origin()->settings : kv::Settings{.feature_level = 5});
+  return keys.to_store(keys.origin() ? keys.origin()->settings : kv::Settings{.feature_level = 6});
 }
 
 using Levels = std::map<std::string, std::uint64_t>;
@@ -109,7 +109,7 @@ class EtcdFormat : public testing::Test {
     using kv::by, kv::kAdmin, kv::kAnna;
     const Bytes value = Bytes::copy_of("value");
     for (const kv::Command& command :
-         {by(kAdmin, kv::ChangeSettings{{{"feature_level", 5}, {"session_count", 77}}}),
+         {by(kAdmin, kv::ChangeSettings{{{"feature_level", 6}, {"session_count", 77}}}),
           by(kAdmin, kv::ChangeAccess{kv::ChangeUser{"anna", {}, bcrypt_}}),
           by(kAdmin, kv::ChangeAccess{kv::ChangeUser{"bert", {}, "scrypt"}}),
           by(kAnna, kv::GrantLease{1500ms}), by(kAnna, kv::OpenSession{}),
@@ -135,15 +135,15 @@ TEST_F(EtcdFormat, RestoresAllButTheHistory) {
   EXPECT_EQ(restored.sessions().next_id(), kv::SessionId(2));
 }
 
-TEST_F(EtcdFormat, KeepsLevel7AndHasStateForEachOlderProgram) {
+TEST_F(EtcdFormat, KeepsLevel7) {
   const std::string file = snapshot_of(kv::at_level(7, store_));
-  EXPECT_EQ(levels_in(file), (Levels{{"state", 5}, {"state6", 6}, {"state7", 7}}));
+  EXPECT_EQ(levels_in(file), (Levels{{"state7", 7}}));
   EXPECT_EQ(imported(file).value().settings().feature_level, 7U);
 }
 
 TEST_F(EtcdFormat, UsersAndLeasesOfLevel7FitLevel6) {
   const std::string file = snapshot_of(kv::at_level(7, store_));
-  io::KeySet keys({}, 6);
+  io::KeySet keys({});
   ASSERT_TRUE(io::read_etcd(io::Bolt::open(file).value(), keys));
   const kv::Store older = keys.to_store({.feature_level = 6}).value();
   EXPECT_EQ(older.access().digest(), store_.access().digest());
@@ -159,7 +159,7 @@ TEST_F(EtcdFormat, HasPlainValuesAndNoDictionaryButKeepsExcludedPrefixes) {
   const std::string file = snapshot_of(store);
   for (const auto& record : records_in(file, "anchor"))
     EXPECT_FALSE(record.value.contains(dictionary.text()));
-  EXPECT_EQ(levels_in(file), (Levels{{"state", 5}, {"state6", 6}}));
+  EXPECT_EQ(levels_in(file), (Levels{{"state6", 6}}));
   const kv::Store back = imported(file).value();
   EXPECT_EQ(as_text(back.find("a")->stored_value()), kv::json_put("a").value.text());
   EXPECT_EQ(back.compression().rules().excluded, std::vector<std::string>{"secret/"});

@@ -282,8 +282,7 @@ TEST_F(ImportFormats, EtcdSnapshotHasUsersWithPasswords) {
   EXPECT_EQ(access.find_user("root")->roles, std::vector<std::string>{"root"});
   EXPECT_EQ(io::verify_password("x", access.find_user("app")->password->hash), true);
   EXPECT_EQ(io::verify_password("y", access.find_user("app")->password->hash), false);
-  EXPECT_TRUE(set_.to_store({.feature_level = 5})->access().enabled());
-  EXPECT_TRUE(set_.to_store({.feature_level = 4}).error().message.contains("level 5"));
+  EXPECT_TRUE(set_.to_store({.feature_level = 6})->access().enabled());
 
   ASSERT_FALSE(read({sample("etcd.db")}).contains("error"));
   EXPECT_EQ(set_.access()->version(), 0U);

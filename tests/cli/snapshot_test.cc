@@ -250,12 +250,34 @@ TEST_F(Snapshot, IsDescribedInJson) {
   EXPECT_EQ(json["members"][1]["learner"], false);
 }
 
+TEST_F(Snapshot, RestoreRaisesOnlyOlderData) {
+  const std::string note = "feature level 1; the new cluster has level 6, with compression=0";
+  const std::string older = file_text(source_path("fuzz/corpus/snapshot/few_keys"));
+  for (const auto& [name, bytes] : {std::pair("older", older), std::pair("present", bytes_)}) {
+    write(bytes);
+    const std::string directory = directory_.path_of(name);
+    const CliResult restored = run_cli(
+        {"snapshot", "restore", path(), "--dir", directory, "--id", "n1", "--advertise", "a:9001"});
+    EXPECT_EQ(restored.code, ExitCode::kOk) << restored.error;
+    EXPECT_EQ(restored.error.contains(note), bytes == older) << restored.error;
+    EXPECT_EQ(run_cli({"export", "--from", directory}).out,
+              run_cli({"export", "--from", path()}).out);
+  }
+}
+
+TEST(Import, RefusesFeatureLevelBelow6) {
+  const CliResult result = run_cli({"import", "-", "--into", "unused", "--id", "n1", "--advertise",
+                                    "a:9001", "--feature-level", "5"});
+  EXPECT_EQ(result.code, ExitCode::kUsage);
+  EXPECT_TRUE(result.error.contains("from 6 to")) << result.error;
+}
+
 TEST_F(Snapshot, ReportsPositionOfDamage) {
   // The second frame follows the header.
   const auto frames = storage::frames_of(storage::meta_at(9, 2), storage::store_of(3, 64 << 10));
   const std::string second = std::to_string(frames[0].size());
   std::string damaged = bytes_;
-  damaged[frames[0].size() + 100] ^= 1;
+  damaged[frames[0].size() + frames[1].size() - 1] ^= 1;
   const CliResult result = inspect(damaged);
   EXPECT_EQ(result.code, ExitCode::kLocalFile);
   EXPECT_TRUE(result.error.contains("from byte " + second + " on")) << result.error;
