@@ -170,8 +170,7 @@ VerbResult ImportVerb::write_directory(const io::KeySet& keys, const Context& co
   std::error_code unknown;
   std::filesystem::path volume = std::filesystem::absolute(new_cluster.directory, unknown);
   while (volume.has_relative_path() && !exists(volume, unknown)) volume = volume.parent_path();
-  kv::change(settings,
-             io::HistoryBudget::measure(volume, {}).first_settings(settings.feature_level));
+  kv::change(settings, io::HistoryBudget::measure(volume, {}).first_settings());
   const auto& origin = keys.origin();
   if (origin) {
     const std::uint64_t level = settings.feature_level;

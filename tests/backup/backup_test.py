@@ -34,22 +34,6 @@ class Restore(BackupCase):
         for option in (("--rev", last + 1), ("--rev", "2001-01-01")):
             self.assertIn("backup list", self.from_backup("export", *option, code=3).error)
 
-    def test_below_level_5_the_time_is_an_interval(self):
-        self.start_cluster(options=["--feature-level", "3"])
-        agent = self.start_agent()
-        agent.catch_up()
-        self.assertEqual(agent.stop(), 0)
-        unknown = next_second()
-        self.put("a", "1")
-        self.ctl("del", "a")
-        next_second()
-        agent.start()
-        agent.catch_up()
-        self.assertRegex(self.restore()[0]["restored_time"], r"^20\S+ to 20\S+$")
-        self.assertEqual(self.restore("--at", unknown)[0]["restored_revision"], 1)
-        changes = self.json_from_backup("history", "a")["changes"]
-        self.assertEqual([change["type"] for change in changes], ["put", "delete"])
-
     def test_backup_continues_after_a_restore_and_no_revision_is_used_twice(self):
         self.start_cluster()
         agent = self.start_agent()
@@ -261,7 +245,7 @@ class Agents(BackupCase):
         self.assertEqual([c.get("skipped") for c in plan["changes"]], ["other_cluster", None])
 
     def test_damaged_snapshot_of_an_idle_cluster_is_replaced_once(self):
-        self.start_cluster(options=["--feature-level", "1"])
+        self.start_cluster()
         agent = self.start_agent()
         agent.catch_up()
         self.assertEqual(agent.stop(), 0)

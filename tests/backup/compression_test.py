@@ -1,4 +1,4 @@
-"""Backups of clusters with compressed values, and of the raise to feature level 6."""
+"""Backups of clusters with compressed values, and of raises of the feature level."""
 
 import json
 import subprocess
@@ -7,7 +7,8 @@ from pathlib import Path
 from harness import BackupCase, ask, eventually
 from proxy import Proxy
 
-AT_LEVEL_5 = ["--feature-level", "5"]
+PLAIN_AT_LEVEL_7 = ["--feature-level", "7", "--compression", "off"]
+RAISE = ["settings", "feature_level=8", "compression=1"]
 
 
 def similar(name, lines=40):
@@ -40,22 +41,22 @@ class Compressed(BackupCase):
 
     def test_backup_that_spans_the_raise_restores_each_point_and_expires(self):
         self.encrypt()
-        self.start_cluster(options=AT_LEVEL_5)
+        self.start_cluster(options=PLAIN_AT_LEVEL_7)
         agent, written = self.start_agent(), {}
         agent.catch_up()
         self.write(written, "before")
         agent.catch_up()
-        self.assertEqual(list(Path(self.url).glob("*/v2")), [])
+        self.assertEqual(list(Path(self.url).glob("*/v4")), [])
         below = set(self.objects("log") + self.objects("snapshots"))
-        self.assertIn("backup agents", self.ctl("settings", "feature_level=6").error)
+        self.assertIn("backup agents", self.ctl(*RAISE).error)
         self.write(written, "raised")
         self.train()
         self.write(written, "compressed")
         agent.says("stored a snapshot", 2)
         self.write(written, "last")
         self.assertEqual(agent.stop(), 0)
-        self.assertEqual(self.layouts("snapshots"), {"v1", "v2"})
-        self.assertEqual(self.layouts("log"), {"v1", "v2"})
+        self.assertEqual(self.layouts("snapshots"), {"v3", "v4"})
+        self.assertEqual(self.layouts("log"), {"v3", "v4"})
         self.assert_restores(written)
         changes = self.json_from_backup("history", "a")["changes"]
         self.assertEqual([change["value"] for change in changes], list(written.values()))
@@ -71,27 +72,21 @@ class Compressed(BackupCase):
         self.assert_restores(dict([written.popitem()]))
 
     def test_new_agent_continues_where_an_older_one_was_refused(self):
-        self.start_cluster(options=AT_LEVEL_5)
+        self.start_cluster(options=PLAIN_AT_LEVEL_7)
         direct = dict(self.environment)
         proxy = Proxy(self, self.servers[0].port)
-        proxy.passes_level = False
+        proxy.level = "7"
         older, written = self.start_agent(), {}
         self.environment = direct
         older.catch_up()
         self.write(written, "before")
         older.catch_up()
-        self.ctl("settings", "feature_level=6")
-        older.says("too old for the cluster's feature level 6")
+        self.ctl(*RAISE)
+        older.says("the cluster's feature level 8")
         self.train()
         self.write(written, "compressed")
         older.stop()
         self.assertEqual(self.exported(), {"a": similar("before")})
-        # Such an agent may also have stored one more snapshot.
-        self.path("plain").write_bytes(ask(self.servers[0].port, "GET", "/backup")[1])
-        plain = json.loads(self.ctl("snapshot", "inspect", self.path("plain"), "-o", "json").out)
-        name = f"{plain['index']:020}-r{plain['revision']}-t1.zst"
-        stored = self.objects("snapshots")[0].with_name(name)
-        subprocess.run(["zstd", "-q", self.path("plain"), "-o", stored], check=True)
         self.write(written, "later")
         agent = self.start_agent()
         agent.says("stored a snapshot")
@@ -106,13 +101,12 @@ class Compressed(BackupCase):
         self.assertEqual(self.compressed_values(), 1)
         wanted = self.ctl("export").out
         self.ctl("snapshot", "save", self.path("stored"))
-        self.path("plain").write_bytes(ask(self.servers[0].port, "GET", "/backup")[1])
+        self.path("fetched").write_bytes(ask(self.servers[0].port, "GET", "/backup")[1])
         self.ctl("export", "--format", "etcd", "-o", self.path("etcd"))
-        self.assertLess(5 * self.path("stored").stat().st_size, self.path("plain").stat().st_size)
         self.assertIn(similar("a").encode(), self.path("etcd").read_bytes())
-        for name, level in (("stored", 8), ("plain", 5), ("etcd", 8)):
+        for name in ("stored", "fetched", "etcd"):
             found = json.loads(self.ctl("snapshot", "inspect", self.path(name), "-o", "json").out)
-            self.assertEqual(found["settings"]["feature_level"], level)
+            self.assertEqual(found["settings"]["feature_level"], 8)
             self.assertEqual(self.ctl("export", "--from", self.path(name)).out, wanted)
             self.ctl("du", "--from", self.path(name))
 

@@ -108,8 +108,10 @@ class Process:
 class Cluster:
     """The servers of the program `launcher`. They are not started yet, and end with the test."""
 
-    def __init__(self, test, name, count=1, options=(), prefix="node"):
+    def __init__(self, test, name, count=1, options=(), prefix="node", program=None):
         options = ["--", "--disk-reserve", "1MiB", "--digest-interval", "500ms", *options]
+        if program:
+            options = ["--program", program, *options]
         self.launch(test, name, count, prefix, options, Server)
 
     def launch(self, test, name, count, prefix, options, server):
@@ -237,8 +239,8 @@ class BackupCase(unittest.TestCase):
     def path(self, name):
         return self.directory / name
 
-    def start_cluster(self, count=1, options=(), name="cluster"):
-        self.cluster = Cluster(self, name, count, options)
+    def start_cluster(self, count=1, options=(), name="cluster", program=None):
+        self.cluster = Cluster(self, name, count, options, program=program)
         self.cluster.tell("up")
         self.servers = self.cluster.servers
         self.environment["ANCHOR_ENDPOINTS"] = self.cluster.tell("endpoints")

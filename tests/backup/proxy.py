@@ -12,8 +12,8 @@ class Proxy(MockServer):
         super().__init__(Handler)
         self.port = port
         self.clock_offset = 0
-        self.passes_time = True  # False: the server seems too old to tell the cluster's time
-        self.passes_level = True  # False: the server takes its clients for older programs
+        self.passes_time = True  # False: the server seems older than version 0.5.0
+        self.level = None  # the highest feature level that the clients seem to know
         self.snapshot_requested = threading.Event()
         self.passes_snapshots = threading.Event()
         self.passes_snapshots.set()
@@ -32,7 +32,7 @@ class Handler(MockHandler):
             self.server.passes_snapshots.wait(100)
         connection = http.client.HTTPConnection("127.0.0.1", self.server.port, timeout=20)
         headers = {"Accept": self.headers["Accept"] or "*/*"}
-        if self.server.passes_level and (level := self.headers["Anchor-Feature-Level"]):
+        if level := self.server.level or self.headers["Anchor-Feature-Level"]:
             headers["Anchor-Feature-Level"] = level
         connection.request("GET", self.path, headers=headers)
         reply = connection.getresponse()

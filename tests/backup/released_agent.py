@@ -1,18 +1,16 @@
 """An agent beside the released one at the path RELEASED_ANCHORCTL. ./dev check compat runs this."""
 
 import os
-import signal
 import time
 
 from bucket_test import BucketCase
-from failing_s3 import error
-from harness import eventually
+from harness import next_second
 
 RELEASED = os.environ["RELEASED_ANCHORCTL"]
 
 
 class BesideLaterAgent(BucketCase):
-    """The released agent is of version 0.4.0 or later."""
+    """The released agent is of version 0.5.0 or later, and its server is beside it."""
 
     def test_agents_of_both_versions_take_turns(self):
         old = self.start_agent(interval="200ms", program=RELEASED)
@@ -39,7 +37,7 @@ class BesideLaterAgent(BucketCase):
         before = self.put("a", "1")
         old.catch_up()
         self.ctl("settings", "feature_level=8")
-        old.says("too old for the cluster's feature level 8")
+        old.says("the cluster's feature level 8")
         old.stop()
         self.from_backup("backup", "verify", program=RELEASED)
         self.put("a", "2")
@@ -52,44 +50,51 @@ class BesideLaterAgent(BucketCase):
         refusal = self.from_backup("backup", "verify", program=RELEASED, code=10)
         self.assertIn("use a newer anchorctl", refusal.error)
 
+    def start_released_server(self, level):
+        options = ["--feature-level", str(level)]
+        self.start_cluster(options=options, name="released", program=RELEASED.removesuffix("ctl"))
 
-class BesideFirstAgent(BucketCase):
-    """The agent of release 1ac75ca renews its claim even while idle, and expects that of others."""
-
-    level = 5
-
-    def setUp(self):
-        super().setUp()
-        self.s3.needs_checksums = False
-
-    def test_agents_of_both_versions_take_turns(self):
-        old = self.start_agent(interval="200ms", program=RELEASED)
-        self.write_segments(old, 2)
-        new = self.start_agent(interval="200ms")
-        # The released agent takes over from an idle one, and then keeps the work.
-        old.says("backing up cluster", 2)
+    def test_below_level_5_the_time_is_an_interval(self):
+        self.start_released_server(3)
+        agent = self.start_agent()
+        agent.catch_up()
+        self.assertEqual(agent.stop(), 0)
+        unknown = next_second()
         self.put("a", "1")
-        new.says("another agent has taken over")
-        self.write_segments(old, 10)
-        time.sleep(3)
-        self.assertEqual((old.metric("working"), new.metric("working")), (1, 0))
-        old.child.send_signal(signal.SIGSTOP)
-        self.put("a", "2")
-        new.says("backing up cluster", 2)
-        self.write_segments(new, 2)
-        old.child.send_signal(signal.SIGCONT)
-        self.assertEqual((new.stop(), old.stop()), (0, 0))
-        self.assertEqual((len(self.spans()), self.exported("a")), (1, {"a": "2"}))
-        self.from_backup("backup", "verify")
-        self.from_backup("backup", "verify", program=RELEASED)
+        self.ctl("del", "a")
+        next_second()
+        agent.start()
+        agent.catch_up()
+        self.assertRegex(self.restore()[0]["restored_time"], r"^20\S+ to 20\S+$")
+        self.assertEqual(self.restore("--at", unknown)[0]["restored_revision"], 1)
+        changes = self.json_from_backup("history", "a")["changes"]
+        self.assertEqual([change["type"] for change in changes], ["put", "delete"])
 
-    def test_released_agent_that_may_not_delete_keeps_no_other_from_working(self):
-        self.refusal = lambda request: request.command == "DELETE" and error(403, "AccessDenied")
-        self.write_segments(self.start_agent(interval="200ms"), 2)
-        old = self.start_agent(interval="200ms", program=RELEASED)
-        for value in "123":
-            count = len(self.names("agent"))
-            eventually(lambda count=count: len(self.names("agent")) > count + 20)
-            self.put("a", value)
-            eventually(lambda value=value: self.exported("a") == {"a": value})
-        self.assertIn("AccessDenied", old.output())
+    def test_released_server_below_level_6_is_saved_and_raised(self):
+        self.start_released_server(5)
+        agent = self.start_agent()
+        agent.catch_up()
+        before = self.put("a", "1")
+        self.ctl("snapshot", "save", self.path("saved"))
+        self.assertIn('"key":"a"', self.ctl("export", "--from", self.path("saved")).out)
+        agent.catch_up()
+        self.ctl("settings", "feature_level=6", "compression=0")
+        self.put("a", "2")
+        agent.says("stored a snapshot", 2)
+        self.assertEqual(agent.stop(), 0)
+        self.from_backup("backup", "verify")
+        self.assertEqual((len(self.spans()), self.exported()), (1, {"a": "2"}))
+        self.assertEqual(self.exported("--rev", before), {"a": "1"})
+
+    def test_sync_with_a_released_server_needs_steps(self):
+        self.start_released_server(4)
+        folder = self.path("source")
+        folder.mkdir()
+        for number in range(300):
+            (folder / str(number)).write_text("v")
+        self.assertIn("--in-steps", self.ctl("sync", folder, "app", "--yes", code=2).error)
+        self.assertEqual(self.ctl("count").out, "0\n")
+        self.assertIn("--undo 2-4", self.ctl("sync", folder, "app", "--yes", "--in-steps").error)
+        self.assertEqual(self.ctl("count").out, "300\n")
+        self.ctl("revert", "app", "--undo", "2-4", "--yes", "--in-steps")
+        self.assertEqual(self.ctl("count").out, "0\n")

@@ -70,10 +70,9 @@ class Clocks(BackupCase):
 
     OPTIONS = ("--keep", "1h", "--snapshot-every", "100ms")
 
-    def begin(self, *options, passes_time=True):
-        self.start_cluster(options=options)
+    def begin(self):
+        self.start_cluster()
         self.proxy = Proxy(self, self.servers[0].port)
-        self.proxy.passes_time = passes_time
         self.path("clock").touch()
         self.shift(0)
         preloaded = {
@@ -103,8 +102,7 @@ class Clocks(BackupCase):
         self.assertNotIn("has expired", self.agent.output())
 
     def test_jump_deletes_nothing_even_after_a_restart(self):
-        # At this level, the log has no times that would protect the backup.
-        self.begin("--feature-level", "4", passes_time=False)
+        self.begin()
         self.shift(86400)
         self.agent.says("clock has jumped")
         self.store_snapshots()
@@ -114,7 +112,7 @@ class Clocks(BackupCase):
         self.assertIn("a clock jumped", self.from_backup("export", "--rev", "now", code=1).error)
 
     def test_time_of_the_cluster_protects_from_a_jump_that_no_agent_has_seen(self):
-        self.begin("--feature-level", "4")
+        self.begin()
         self.agent.kill()
         self.shift(86400)
         self.agent.start()
@@ -125,15 +123,10 @@ class Clocks(BackupCase):
         self.agent.start()
         self.store_snapshots()
 
-    def test_nothing_expires_before_an_old_server_has_dated_a_write(self):
-        self.begin(passes_time=False)
-        self.agent.catch_up()
-        self.agent.kill()
-        self.shift(86400)
-        self.agent.start()
-        eventually(lambda: self.agent.metric("working") == 1)
-        self.agent.catch_up()
-        self.store_snapshots()
+    def test_server_that_does_not_tell_its_time_is_refused(self):
+        self.start_cluster()
+        Proxy(self, self.servers[0].port).passes_time = False
+        self.start_agent().says("older than version 0.5.0")
 
     def test_age_grows_steadily_across_jumps(self):
         self.begin()

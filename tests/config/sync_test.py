@@ -133,17 +133,6 @@ class Sync(ConfigCase):
 
 
 class Transactions(ConfigCase):
-    def test_low_feature_level_needs_steps(self):
-        write_files(self.source, {str(i): "v" for i in range(300)})
-        for level in ("1", "4"):
-            self.start_cluster(options=["--feature-level", level], name=f"level{level}")
-            self.assertRegex(self.sync("--yes", code=2).error, "feature level 5.*--in-steps")
-            self.assertEqual(self.revision(), 1)
-            said = self.sync("--yes", "--in-steps").error
-            self.assertEqual((self.revision(), len(self.values())), (4, 300))
-            self.paste(said, "to undo this: ", "--yes")
-            self.assertEqual(self.values(), {})
-
     def test_server_takes_4096_elements_that_fit_into_a_log_entry(self):
         def status(count, key_bytes):
             deletes = [{"op": "delete", "key": str(i).zfill(key_bytes)} for i in range(count)]

@@ -107,8 +107,3 @@ class SingleVerbs(RulesCase):
             teams = {each["prefix"] for each in excluded} & prefixes
             self.assertEqual(teams, prefixes - {"team0/"}, f"level {level}")
             self.assertEqual(self.ctl("count").out, "0\n")
-
-    def test_user_add_leaves_the_feature_level_alone(self):
-        self.start_cluster(options=["--feature-level", "1"])
-        self.assertIn("feature_level=", self.ctl("user", "add", "anna", code=1).error)
-        self.assertEqual(call(self.servers[0], "GET", "/settings")["feature_level"], 1)
