@@ -56,9 +56,7 @@ define_regular_parts() {
   part release 'cmd_release --test' '' 'build a release; install and run each of its files (R, C)'
   part 'helm-chart [DIRECTORY]' check_helm_chart '' \
     "the chart and the release's images on a real kubelet (R, K, B)"
-  for commit in b692051 1642853 1ac75ca 904213af; do
-    part "compat-$commit" "check_compat $commit" '' 'upgrade from this release (needs Debian 12)'
-  done
+  part compat-refusal 'check_compat 904213af' '' 'a server of 0.4.0 is refused (needs Debian 12)'
   part dev-build 'cmd_build dev' '' 'compile the preset dev'
   part benchmarks 'cmd_bench build' '' 'compile the benchmarks'
   part lint 'cmd_lint --all' '' 'the linters, with clang-tidy on all files'

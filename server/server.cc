@@ -348,15 +348,13 @@ void Server::become_member(ResumeMember member) {
     exit_with(log_, kExitUsage, "TLS: " + fits.error().message);
   prepare_member(member, member_steps_, phase_context());
   unconfirmed_.emplace(directory_, log_);
-  const Node::Options options{
-      .replica = fitting_replica_options(options_, opened.recovered.features.level,
-                                         memory_.budget(), log_),
-      .slow_request = options_.slow_request,
-      .scrub_interval = options_.scrub_interval,
-      .disk_scrub_interval = options_.disk_scrub_interval,
-      .disk_reserve_bytes = options_.disk_reserve_bytes,
-      .directory = options_.dir,
-      .advertise = options_.advertise};
+  const Node::Options options{.replica = fitting_replica_options(options_, memory_.budget(), log_),
+                              .slow_request = options_.slow_request,
+                              .scrub_interval = options_.scrub_interval,
+                              .disk_scrub_interval = options_.disk_scrub_interval,
+                              .disk_reserve_bytes = options_.disk_reserve_bytes,
+                              .directory = options_.dir,
+                              .advertise = options_.advertise};
   if (!record_) begin_record();
   node_ = std::make_unique<Node>(loop_.get(), options, directory_, std::move(opened), transport_,
                                  memory_, log_, node_handlers());

@@ -4,6 +4,8 @@
 #include <array>
 #include <ranges>
 
+#include "io/record/option_privacy.h"
+
 namespace anchor::cli {
 namespace {
 
@@ -34,26 +36,6 @@ constexpr std::string_view kEventNumbers =
     "limit_bytes revision status term used_bytes work working_ms waiting_ms queue_ms disk_ms "
     "network_ms cpu_ms run_queue_ms throttled_ms major_faults swapped_bytes cpu_pressure_ms "
     "memory_pressure_ms io_pressure_ms standstill_ms";
-// A server starts only if each of these is a number, a size, a duration or a fixed word.
-constexpr std::string_view kOptionValues =
-    "http-idle-timeout io-threads no-console tls-client-auth tls-transition tls-peer-skip-host "
-    "tls-peer-auth tls-system-ca tls-min-version tls-max-version tls-auto tls-peer-auto "
-    "tls-auto-years peer-identity bootstrap-expect election-timeout heartbeat-interval "
-    "leader-priority no-moves-for-speed max-clock-drift snapshot-bytes snapshot-rate "
-    "disk-reserve accept-older-copies forget-contradiction digest-interval scrub-interval "
-    "disk-scrub-interval torn-commit-grace feature-level history-revisions history-bytes "
-    "quota-bytes compression etcd-rules session-ttl session-count max-request-bytes max-txn-ops "
-    "watch-progress-interval no-etcd-gateway login-ttl login-renewal bcrypt-cost auto-compaction "
-    "slow-request record-bytes log-level log-format log-file-bytes old-log-files "
-    "insecure-peers core-dumps";
-constexpr std::string_view kOptionPresence =
-    "port listen advertise http-port etcd-port http-listen http-advertise listen-peer-urls "
-    "listen-client-urls listen-metrics-urls initial-advertise-peer-urls advertise-client-urls "
-    "cors-origin host-whitelist tls-cert tls-key tls-ca tls-client-ca tls-client-crl "
-    "tls-client-allowed-cn tls-client-allowed-host tls-peer-cert tls-peer-key tls-peer-ca "
-    "tls-peer-crl tls-peer-allowed-cn tls-peer-allowed-host tls-peer-client-cert "
-    "tls-peer-client-key tls-cipher-suites peer-urls dir peers founders peer-addresses log-files "
-    "config";
 constexpr std::string_view kMetricNames =
     "has_leader is_leader check_failed members leader_changes_total term commit_index "
     "applied_index log_bytes digest_checks_total digest_mismatches_total proposals_pending "
@@ -134,8 +116,8 @@ io::Json allowed_event(const record::Event& event, Pseudonyms& pseudonyms) {
 
 io::Json allowed_option(std::string_view name, const std::string& value) {
   if (value.empty()) return nullptr;
-  if (is_in_list(kOptionValues, name)) return value;
-  return is_in_list(kOptionPresence, name) ? io::Json(true) : io::Json();
+  if (is_in_list(record::kOptionValues, name)) return value;
+  return is_in_list(record::kOptionPresence, name) ? io::Json(true) : io::Json();
 }
 
 std::string allowed_word(const std::string& text) {
@@ -167,8 +149,8 @@ bool is_allowed_series(std::string_view series) {
 std::vector<std::string_view> allowed_names() {
   std::vector<std::string_view> names;
   for (const std::string_view list :
-       {kStatusNumbers, kStatusNames, kStatusWords, kEventKinds, kEventNumbers, kOptionValues,
-        kOptionPresence, kMetricNames, kMetricLabels}) {
+       {kStatusNumbers, kStatusNames, kStatusWords, kEventKinds, kEventNumbers,
+        record::kOptionValues, record::kOptionPresence, kMetricNames, kMetricLabels}) {
     for (const auto name : std::views::split(list, ' '))
       names.emplace_back(name.begin(), name.end());
   }

@@ -7,7 +7,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
-#include "core/codec/frame_gatherer.h"
+#include "core/codec/frame.h"
 #include "core/kv/keys/tree.h"
 #include "core/kv/store/store.h"
 #include "core/raft/types/raft_types.h"

@@ -9,7 +9,6 @@
 #include "server/etcd/messages/etcd_errors.h"
 #include "server/etcd/messages/etcd_member_id.h"
 #include "server/options/version.h"
-#include "server/process/process_series.h"
 
 namespace anchor::server {
 namespace {

@@ -135,7 +135,6 @@ class Node {
   const NodeScrub& scrub() const { return scrub_; }
   NodeHelp& help() { return help_; }
   LogShrinker& shrinker() { return shrinker_; }
-  NodeCompression& compression() { return compression_; }
   const NodeMemory& memory() const { return memory_; }
   const StepMeters& meters() const { return meters_; }
   const Standstills& standstills() const { return standstills_; }

@@ -44,13 +44,14 @@ CompressionJobDone carry_out_job(const CompressionJob& job,
 
 }  // namespace
 
-kv::SharedDictionary NodeCompression::compress(kv::CommandBody& command) {
+kv::SharedDictionary NodeCompression::compress(kv::CommandBody& command,
+                                               const PreparedValues& prepared) {
   follow_dictionary(for_clients_, store_);
   if (!for_clients_) return nullptr;
-  const auto compress_value = [this](std::string_view key, ByteView plain) {
-    if (prepared_ != nullptr && prepared_->dictionary == for_clients_->dictionary()) {
-      const auto found = prepared_->by_key.find(key);
-      if (found != prepared_->by_key.end() && found->second.plain_bytes == plain.size() &&
+  const auto compress_value = [&](std::string_view key, ByteView plain) {
+    if (prepared.dictionary == for_clients_->dictionary()) {
+      const auto found = prepared.by_key.find(key);
+      if (found != prepared.by_key.end() && found->second.plain_bytes == plain.size() &&
           found->second.plain_checksum == crc32c(plain)) {
         return found->second.compressed;
       }

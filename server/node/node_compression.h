@@ -35,10 +35,8 @@ class NodeCompression {
       : store_(store), input_(std::move(input)), lane_(loop) {}
 
   // Compresses the command's values in place. Returns their dictionary; null if all stay plain.
-  kv::SharedDictionary compress(kv::CommandBody& command);
-  // While set, compress() uses these values, unless the rules have changed. Set them only while
-  // their request is submitted.
-  void set_prepared(const PreparedValues* values) { prepared_ = values; }
+  // Uses the `prepared` values, unless the rules have changed.
+  kv::SharedDictionary compress(kv::CommandBody& command, const PreparedValues& prepared);
   void run(CompressionJob job);
   // Calls `closed` when no thread works for this object.
   void close(std::function<void()> closed) { lane_.stop(std::move(closed)); }
@@ -47,7 +45,6 @@ class NodeCompression {
   const kv::Store& store_;
   const std::function<void(Input)> input_;
   std::optional<io::ValueCompressor> for_clients_;
-  const PreparedValues* prepared_ = nullptr;
   // Belongs to the lane's thread while a job runs.
   std::optional<io::ValueCompressor> for_jobs_;
   io::WorkLane lane_;

@@ -14,7 +14,7 @@ constexpr Duration kLongQueue = 250ms;
 }  // namespace
 
 RequestId NodeRequests::submit(RequestBody&& body, const Caller& caller, OutcomeCallback&& answered,
-                               bool counts_as_write) {
+                               const PreparedValues& prepared, bool counts_as_write) {
   if (!deadline_) deadline_ = boottime_now() + timeout_;
   Instant deadline = *deadline_;
   if (const auto* acquire = std::get_if<AcquireLock>(&body)) deadline += acquire->wait;
@@ -27,7 +27,8 @@ RequestId NodeRequests::submit(RequestBody&& body, const Caller& caller, Outcome
                   {std::move(answered), writes, is_command, false, deadline != *deadline_,
                    KeyFolder::of(body), caller.sender, *deadline_ - timeout_});
   if (is_command) {
-    kv::SharedDictionary dictionary = compression_.compress(std::get<kv::Command>(body).body);
+    kv::SharedDictionary dictionary =
+        compression_.compress(std::get<kv::Command>(body).body, prepared);
     gatherer_.add({id, deadline, std::move(body), caller, std::move(dictionary)});
   } else {
     inputs_.emplace_back(std::in_place_type<ClientRequest>, id, deadline, std::move(body), caller);

@@ -35,7 +35,7 @@ class NodeRequests {
 
   // Calls `answered` once, in a later turn. A command is always counted as a write.
   RequestId submit(RequestBody&& body, const Caller& caller, OutcomeCallback&& answered,
-                   bool counts_as_write = false);
+                   const PreparedValues& prepared = {}, bool counts_as_write = false);
   // Gives up the wait for a lock. The request is still answered.
   void abandon(RequestId id) { inputs_.emplace_back(ClientGone{id}); }
   // The client of a call has left: see ClientGone. Its requests are still answered.

@@ -86,8 +86,7 @@ bool is_reachable(const Node& node, const raft::ServerId& id) {
   const raft::State& state = node.raft().state();
   const io::PeerTransport& transport = node.peers().transport();
   const bool pings = state.is_voter() && state.configuration().is_voter(id);
-  if (!pings || !transport.answers_pings(id)) return transport.connected(id);
-  return !state.measurements.is_silent(id);
+  return transport.connected(id) && !(pings && state.measurements.is_silent(id));
 }
 
 NodeStatus::PeerStatus peer_status(const Node& node, const raft::Member& member, Instant now) {

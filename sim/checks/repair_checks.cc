@@ -15,7 +15,8 @@ void RepairChecks::follow_help(const Node& node, const Node* asked,
                                const repair::Question& question, const repair::Answer* answer) {
   Help& help = help_.at(node.number);
   help.fetches |= question.snapshot.has_value();
-  if (!question.hole) help.offers.clear();
+  const bool asks_for_entries = question.hole || question.tail;
+  if (!asks_for_entries) help.offers.clear();
   if (answer == nullptr) return;
   help.by_leader |= asked->leads();
   if (!answer->entries.empty()) help.offers.clear();
@@ -28,7 +29,7 @@ void RepairChecks::follow_help(const Node& node, const Node* asked,
     // A snapshot is no help if the repair has found a log as up to date as its owner's.
     if (raft::at_least_as_up_to_date(help.tail_end, answer->tail->end)) return;
   }
-  if (!question.hole || !answer->snapshot || help.fetches) return;
+  if (!asks_for_entries || !answer->snapshot || help.fetches) return;
   check(help.offers.insert(asked->number).second, "repair-takes-help",
         node.id.name() + " asks again, instead of fetching the snapshot of " + asked->id.name());
 }
