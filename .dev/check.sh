@@ -2,10 +2,6 @@
 # ./dev check: the checks that take too long for CI.
 
 declare -A part_command=() part_synopsis=() part_description=()
-readonly -A old_part_names=(
-  [apiserver]=apiserver-load [crash]=power-loss [disks]=disk-damage [kube]=kubeadm
-  [kubelet]=helm-chart [kubernetes]=manifests
-)
 
 # part 'NAME [ARGUMENTS]' COMMAND DEFAULTS DESCRIPTION: adds a part. COMMAND is a function, perhaps
 # with options. It gets the user's arguments, or else the DEFAULTS. A part takes arguments only if
@@ -102,13 +98,6 @@ What the parts need:
 END
 }
 
-# Prints the present name of a part. Fails if there is no such part.
-part_named() {
-  [[ -n $1 ]] || return 1
-  local name=${old_part_names[$1]:-$1}
-  [[ -n ${part_command[$name]:-} ]] && echo "$name"
-}
-
 # run_part NAME [ARGUMENT...]
 run_part() {
   [[ $# == 1 || ${part_synopsis[$1]} != "$1" ]] ||
@@ -117,7 +106,7 @@ run_part() {
 }
 
 cmd_check() {
-  local results=build/check word name names=()
+  local results=build/check word names=()
   usage_of_command=check_usage
   define_regular_parts
   [[ $* =~ ^(|--fresh)$ ]] || define_optional_parts
@@ -128,8 +117,8 @@ cmd_check() {
     --fresh) rm -rf "$results" && run_steps "$results" ;;
     *)
       for word; do
-        name=$(part_named "$word") || break
-        names+=("$name")
+        [[ -n $word && -n ${part_command[$word]:-} ]] || break
+        names+=("$word")
       done
       if ((${#names[@]} == $#)); then
         run_steps "$results" "${names[@]}"
@@ -142,14 +131,4 @@ cmd_check() {
       fi
       ;;
   esac
-}
-
-# The long tests were commands of their own, so "./dev PART ARGUMENT..." runs a part too.
-run_part_as_command() {
-  define_regular_parts
-  define_optional_parts
-  local name
-  name=$(part_named "$1") || fail_usage "unknown command '$1'"
-  usage_of_command=check_usage
-  run_part "$name" "${@:2}"
 }

@@ -21,26 +21,20 @@ class Check(ProjectCase):
         regular = self.call("./dev", "check", "help").split("Only if they are named")[0]
         said = self.call("./dev", "check")
         self.assertEqual(re.findall(r"\n(\S+) +passed", said), re.findall(r"\n  (\S+)", regular))
-        self.assertEqual(self.ran("check soak crash chaos"), ["soak", "power_loss 2", "chaos 5"])
+        self.assertEqual(self.ran("check soak power-loss"), ["soak", "power_loss 2"])
+        self.assertEqual(self.ran("check chaos"), ["chaos 5"])
 
     def test_run_with_arguments_is_not_recorded(self):
         self.assertEqual(self.ran("check chaos 60 --seed 1"), ["chaos 60 --seed 1"])
         self.assertEqual(self.ran("check manifests -- etcd"), ["manifests etcd"])
         self.assertNotIn("passed", self.call("./dev", "check", "--list"))
 
-    def test_old_words_work(self):
-        for old, new in {
-            "chaos": "chaos",
-            "kube": "kubeadm",
-            "kubelet images": "helm_chart images",
-            "kubernetes etcd": "manifests etcd",
-            "apiserver 5": "apiserver_load 5",
-            "check disks 3": "disk_damage 3",
-            "chart": "package --chart",
-            "dependencies": "build --list-packages",
-        }.items():
-            self.assertEqual(self.ran(old), [new])
-
     def test_wrong_words_run_nothing(self):
-        for words in "other", "kube 1", "check other", "check etcd other", "check etcd chaos 5":
+        for words in (
+            "chaos",
+            "check kubeadm 1",
+            "check other",
+            "check etcd other",
+            "check etcd chaos 5",
+        ):
             self.assertEqual(self.ran(words, code=2), [])
