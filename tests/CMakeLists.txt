@@ -202,7 +202,7 @@ anchor_find_library(YAML_CPP yaml-cpp)
 file(GLOB harness CONFIGURE_DEPENDS cluster/harness/*.cc)
 list(FILTER harness EXCLUDE REGEX "(_preload|/launcher)\\.cc$")
 list(REMOVE_ITEM harness ${launching})
-add_library(anchor_harness STATIC ${harness} chaos/host.cc)
+add_library(anchor_harness STATIC ${harness} relay/host.cc)
 target_link_libraries(anchor_harness
   PUBLIC anchor_cluster GTest::gtest PkgConfig::YAML_CPP PRIVATE anchor_test_options)
 anchor_compile_together(anchor_harness)

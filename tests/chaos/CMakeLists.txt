@@ -1,5 +1,5 @@
 # The program `chaos` tests real servers under faults. It uses the harness of tests/cluster.
-file(GLOB sources CONFIGURE_DEPENDS *.cc)
+file(GLOB sources CONFIGURE_DEPENDS *.cc ../relay/*.cc)
 list(FILTER sources EXCLUDE REGEX "_test\\.cc$")
 anchor_find_library(NGHTTP2 libnghttp2)
 set(libraries anchor_cluster anchor_proto_etcd PkgConfig::NGHTTP2)

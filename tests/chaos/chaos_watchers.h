@@ -9,7 +9,7 @@
 #include <thread>
 #include <vector>
 
-#include "tests/chaos/host.h"
+#include "tests/relay/host.h"
 #include "tests/chaos/watch_feed.h"
 #include "tests/chaos/watch_history.h"
 #include "tests/cluster/harness/connection.h"

@@ -12,7 +12,7 @@
 
 #include "tests/chaos/chaos_history.h"
 #include "tests/chaos/grpc_client.h"
-#include "tests/chaos/host.h"
+#include "tests/relay/host.h"
 #include "tests/chaos/requests.h"
 #include "tests/cluster/harness/http_client.h"
 

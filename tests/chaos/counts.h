@@ -10,7 +10,7 @@
 #include "tests/chaos/clients.h"
 #include "tests/chaos/lease_holder.h"
 #include "tests/chaos/lock_holder.h"
-#include "tests/chaos/wire.h"
+#include "tests/relay/wire.h"
 
 // Prints what happened in a run.
 namespace anchor::chaos {

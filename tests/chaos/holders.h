@@ -8,7 +8,7 @@
 #include <thread>
 #include <vector>
 
-#include "tests/chaos/host.h"
+#include "tests/relay/host.h"
 #include "tests/chaos/lease_holder.h"
 #include "tests/chaos/lock_holder.h"
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "tests/chaos/wire.h"
+#include "tests/relay/wire.h"
 #include "tests/cluster/harness/test_node.h"
 
 namespace anchor::chaos {

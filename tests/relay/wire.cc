@@ -1,4 +1,4 @@
-#include "tests/chaos/wire.h"
+#include "tests/relay/wire.h"
 
 #include <poll.h>
 #include <unistd.h>

@@ -13,7 +13,7 @@
 #include <tuple>
 #include <vector>
 
-#include "tests/chaos/host.h"
+#include "tests/relay/host.h"
 #include "tests/cluster/harness/eventually.h"
 
 namespace anchor::chaos {

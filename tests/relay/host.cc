@@ -1,4 +1,4 @@
-#include "tests/chaos/host.h"
+#include "tests/relay/host.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
