@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -62,7 +61,6 @@ func (c *cluster) start(size int, etcdOptions ...string) {
 	}
 	if c.System == "anchor" {
 		c.tell("ready")
-		c.raiseFeatureLevel()
 		note("%s runs at feature level %d.", c.anchor(), c.setting("feature_level"))
 		return
 	}
@@ -79,28 +77,10 @@ func etcdTitle() string {
 func (s setup) anchor() string { return filepath.Join(s.Programs, "anchor") }
 
 func (s setup) anchorOptions() []string {
-	// The first release lacks this option.
-	if level := os.Getenv("BENCH_LEVEL"); level != "" &&
-		strings.Contains(string(must(command(s.anchor(), "--help").Output())), "--feature-level") {
+	if level := os.Getenv("BENCH_LEVEL"); level != "" {
 		return append([]string{"--feature-level", level}, s.ServerOptions...)
 	}
 	return s.ServerOptions
-}
-
-// Older programs start at level 1. Raises the level to BENCH_LEVEL, or as far as the servers can.
-func (c *cluster) raiseFeatureLevel() {
-	wanted, _ := strconv.Atoi(os.Getenv("BENCH_LEVEL"))
-	await("the feature level", 200*time.Millisecond, startLimit, func() bool {
-		next := c.setting("feature_level") + 1
-		if wanted > 0 && next > wanted {
-			return true
-		}
-		err := c.set("feature_level", next)
-		if errors.Is(err, httpStatus(400)) && wanted > 0 {
-			fail("cannot raise the feature level to %d", next)
-		}
-		return errors.Is(err, httpStatus(400))
-	})
 }
 
 func (c *cluster) setting(name string) int {
