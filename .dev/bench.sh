@@ -116,7 +116,7 @@ cmd_bench() {
       ;;
     conditions)
       install_missing iproute2
-      targets=(anchor anchor-sim)
+      targets=(anchor anchor-sim relay)
       choose_bench_etcd
       ;;
     cpu) install_missing linux-perf time ;;

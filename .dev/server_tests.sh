@@ -8,7 +8,7 @@ check_chaos() {
 
 check_incidents() {
   install_missing iproute2 python3
-  build release anchorctl launcher
+  build release anchorctl launcher relay
   exec python3 -B tests/incidents/trial.py build "$@"
 }
 

@@ -202,9 +202,9 @@ anchor_find_library(YAML_CPP yaml-cpp)
 file(GLOB harness CONFIGURE_DEPENDS cluster/harness/*.cc)
 list(FILTER harness EXCLUDE REGEX "(_preload|/launcher)\\.cc$")
 list(REMOVE_ITEM harness ${launching})
-add_library(anchor_harness STATIC ${harness} relay/host.cc)
+add_library(anchor_harness STATIC ${harness})
 target_link_libraries(anchor_harness
-  PUBLIC anchor_cluster GTest::gtest PkgConfig::YAML_CPP PRIVATE anchor_test_options)
+  PUBLIC anchor_cluster anchor_relay GTest::gtest PkgConfig::YAML_CPP PRIVATE anchor_test_options)
 anchor_compile_together(anchor_harness)
 anchor_tests(cluster FOLDERS cluster OTHER_PROGRAMS Browser.*:ForPrometheus.*:*/Disaster.*
   SERIAL *Alone.*
@@ -219,6 +219,7 @@ add_dependencies(anchor_cluster test_clock)
 set_target_properties(slow_disk PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 add_dependencies(tests_cluster anchor anchorctl slow_disk slept_clock stop_after_fork name_server
   crashing_put)
+add_subdirectory(relay)
 add_subdirectory(chaos)
 add_subdirectory(crash)
 
@@ -265,7 +266,7 @@ foreach(name identity complete reach secrets text)
   anchor_script_test(rules.${name} rules/run.sh WAITS ARGUMENT ${name}_test)
 endforeach()
 anchor_script_test(backup.slow_snapshot backup/run.sh WAITS LONG ARGUMENT slow_snapshot_test)
-anchor_command_test(incidents WAITS LONG NEEDS anchor anchorctl launcher
+anchor_command_test(incidents WAITS LONG NEEDS anchor anchorctl launcher relay
   COMMAND python3 -B ${here}/incidents/trial.py ${PROJECT_BINARY_DIR} --seed 1 --busy-machine
     --kinds standstill killed full_disk wrong_clock)
 

@@ -1,8 +1,8 @@
 # The program `chaos` tests real servers under faults. It uses the harness of tests/cluster.
-file(GLOB sources CONFIGURE_DEPENDS *.cc ../relay/*.cc)
+file(GLOB sources CONFIGURE_DEPENDS *.cc)
 list(FILTER sources EXCLUDE REGEX "_test\\.cc$")
 anchor_find_library(NGHTTP2 libnghttp2)
-set(libraries anchor_cluster anchor_proto_etcd PkgConfig::NGHTTP2)
+set(libraries anchor_cluster anchor_relay anchor_proto_etcd PkgConfig::NGHTTP2)
 add_executable(chaos ${sources})
 target_link_libraries(chaos PRIVATE ${libraries} CLI11::CLI11 anchor_warnings)
 target_compile_options(chaos PRIVATE -Og)

@@ -22,7 +22,7 @@ constexpr Duration kHearPatience = 20s;
 
 }  // namespace
 
-Watchers::Watchers(std::size_t count, std::uint64_t seed, const Host& host,
+Watchers::Watchers(std::size_t count, std::uint64_t seed, const relay::Host& host,
                    std::vector<cluster::Endpoint> servers)
     : host_(host), servers_(std::move(servers)) {
   for (std::uint32_t number = 0; number < count; ++number) {

@@ -9,10 +9,10 @@
 #include <thread>
 #include <vector>
 
-#include "tests/relay/host.h"
 #include "tests/chaos/watch_feed.h"
 #include "tests/chaos/watch_history.h"
 #include "tests/cluster/harness/connection.h"
+#include "tests/relay/host.h"
 
 namespace anchor::chaos {
 
@@ -29,7 +29,7 @@ struct WatcherCounts {
 // after another, and records what it was shown.
 class Watchers {
  public:
-  Watchers(std::size_t count, std::uint64_t seed, const Host& host,
+  Watchers(std::size_t count, std::uint64_t seed, const relay::Host& host,
            std::vector<cluster::Endpoint> servers);
   ~Watchers() { stop(); }
   Watchers(const Watchers&) = delete;
@@ -74,7 +74,7 @@ class Watchers {
   bool take(Watcher& watcher, WatchFeed& feed, WatchConnection& seen, Stay& stay);
   void keep(Watcher& watcher, const Shown& shown, WatchConnection& seen);
 
-  const Host& host_;
+  const relay::Host& host_;
   const std::vector<cluster::Endpoint> servers_;
   std::atomic<bool> staying_ = false;
   std::atomic<bool> stopping_ = false;

@@ -40,7 +40,7 @@ void count_served(const Request& request, ClientCounts& counts) {
 
 }  // namespace
 
-Clients::Clients(const ClientsOptions& options, const Host& host,
+Clients::Clients(const ClientsOptions& options, const relay::Host& host,
                  std::vector<cluster::Endpoint> servers)
     : options_(options), host_(host), endpoints_(std::move(servers)) {
   for (std::uint32_t number = 0; number < options_.clients; ++number) {

@@ -12,9 +12,9 @@
 
 #include "tests/chaos/chaos_history.h"
 #include "tests/chaos/grpc_client.h"
-#include "tests/relay/host.h"
 #include "tests/chaos/requests.h"
 #include "tests/cluster/harness/http_client.h"
+#include "tests/relay/host.h"
 
 namespace anchor::chaos {
 
@@ -42,7 +42,8 @@ struct ClientCounts {
 // record their requests and the answers.
 class Clients {
  public:
-  Clients(const ClientsOptions& options, const Host& host, std::vector<cluster::Endpoint> servers);
+  Clients(const ClientsOptions& options, const relay::Host& host,
+          std::vector<cluster::Endpoint> servers);
   ~Clients() { stop(); }
   Clients(const Clients&) = delete;
   Clients& operator=(const Clients&) = delete;
@@ -96,7 +97,7 @@ class Clients {
   void keep(Client& client, const Request& request);
 
   const ClientsOptions options_;
-  const Host& host_;
+  const relay::Host& host_;
   const std::vector<cluster::Endpoint> endpoints_;
   std::atomic<bool> stopping_ = false;
   std::atomic<std::uint64_t> last_value_ = 0;

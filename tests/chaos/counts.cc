@@ -8,7 +8,8 @@
 
 namespace anchor::chaos {
 
-void print_faults(const std::map<std::string, std::uint64_t>& faults, const WireCounts& wire) {
+void print_faults(const std::map<std::string, std::uint64_t>& faults,
+                  const relay::WireCounts& wire) {
   std::cout << "\nfaults:\n";
   for (const auto& [what, count] : faults) std::cout << "  " << count << " x " << what << '\n';
   std::cout << "packets: " << wire.carried << " carried, " << wire.cut << " cut off, " << wire.lost

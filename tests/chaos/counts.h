@@ -15,7 +15,8 @@
 // Prints what happened in a run.
 namespace anchor::chaos {
 
-void print_faults(const std::map<std::string, std::uint64_t>& faults, const WireCounts& wire);
+void print_faults(const std::map<std::string, std::uint64_t>& faults,
+                  const relay::WireCounts& wire);
 // Prints the events that the servers have logged.
 void print_events(const std::string& directory);
 void print_operations(Api api, const std::vector<Operation>& history);

@@ -24,7 +24,7 @@ int count_of(const cluster::Endpoint& server, const std::string& target, const c
 
 }  // namespace
 
-Holders::Holders(const HoldersOptions& options, const Host& host,
+Holders::Holders(const HoldersOptions& options, const relay::Host& host,
                  std::vector<cluster::Endpoint> servers)
     : options_(options), host_(host), servers_(std::move(servers)) {
   for (std::uint32_t number = 0; number < options_.lease_holders; ++number) {

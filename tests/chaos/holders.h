@@ -8,9 +8,9 @@
 #include <thread>
 #include <vector>
 
-#include "tests/relay/host.h"
 #include "tests/chaos/lease_holder.h"
 #include "tests/chaos/lock_holder.h"
+#include "tests/relay/host.h"
 
 namespace anchor::chaos {
 
@@ -24,7 +24,8 @@ struct HoldersOptions {
 // Clients on a host of their own that take leases and locks, each through any server.
 class Holders {
  public:
-  Holders(const HoldersOptions& options, const Host& host, std::vector<cluster::Endpoint> servers);
+  Holders(const HoldersOptions& options, const relay::Host& host,
+          std::vector<cluster::Endpoint> servers);
   ~Holders() { stop(); }
   Holders(const Holders&) = delete;
   Holders& operator=(const Holders&) = delete;
@@ -47,7 +48,7 @@ class Holders {
   void start(Holder& holder);
 
   const HoldersOptions options_;
-  const Host& host_;
+  const relay::Host& host_;
   const std::vector<cluster::Endpoint> servers_;
   std::atomic<bool> stopping_ = false;
   ByApi<LeaseCounts> lease_counts_;

@@ -155,7 +155,7 @@ void Nemesis::pause() {
 void Nemesis::cut(std::size_t from, std::size_t to, int more) {
   int& cuts = cuts_[{from, to}];
   cuts += more;
-  Link link = wire_.link(from, to);
+  relay::Link link = wire_.link(from, to);
   link.cut = cuts > 0;
   wire_.set_link(from, to, link);
 }
@@ -191,13 +191,13 @@ void Nemesis::partition() {
 // This also affects the links of clients.
 void Nemesis::spoil_network() {
   count("loss, delay and duplicates");
-  const Link spoilt{.loss_ppm = static_cast<std::uint32_t>(draw(50'000)),
-                    .duplicate_ppm = static_cast<std::uint32_t>(draw(50'000)),
-                    .delay_most = draw_duration(0ms, 30ms)};
-  const auto set_all = [this](const Link& quality) {
+  const relay::Link spoilt{.loss_ppm = static_cast<std::uint32_t>(draw(50'000)),
+                           .duplicate_ppm = static_cast<std::uint32_t>(draw(50'000)),
+                           .delay_most = draw_duration(0ms, 30ms)};
+  const auto set_all = [this](const relay::Link& quality) {
     for (std::size_t from = 0; from < wire_.size(); ++from) {
       for (std::size_t to = 0; to < wire_.size(); ++to) {
-        Link link = quality;
+        relay::Link link = quality;
         link.cut = wire_.link(from, to).cut;
         wire_.set_link(from, to, link);
       }

@@ -10,8 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "tests/relay/wire.h"
+#include "tests/cluster/harness/eventually.h"
 #include "tests/cluster/harness/test_node.h"
+#include "tests/relay/wire.h"
 
 namespace anchor::chaos {
 
@@ -20,6 +21,7 @@ inline std::vector<std::string> server_options(const std::string& name, const st
   return {"--snapshot-bytes", "64KiB", "--watch-progress-interval", "20ms", name, value};
 }
 
+using relay::Clock;
 using Machine = cluster::Node;
 using Machines = std::vector<std::unique_ptr<Machine>>;
 
@@ -27,7 +29,7 @@ using Machines = std::vector<std::unique_ptr<Machine>>;
 // their order. Everything runs on the calling thread, which has entered a host of its own.
 class Nemesis {
  public:
-  Nemesis(Wire& wire, const Machines& machines, std::uint64_t seed)
+  Nemesis(relay::Wire& wire, const Machines& machines, std::uint64_t seed)
       : wire_(wire), machines_(machines), random_(seed) {}
 
   // Causes faults for this long, several at a time.
@@ -73,7 +75,7 @@ class Nemesis {
   Duration draw_duration(Duration least, Duration most);
   void count(const std::string& what) { ++counts_[what]; }
 
-  Wire& wire_;
+  relay::Wire& wire_;
   const Machines& machines_;
   std::mt19937_64 random_;
   std::multimap<TimePoint, std::function<void()>> due_;

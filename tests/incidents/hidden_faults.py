@@ -1,7 +1,6 @@
 """The faults. Each is named after the cause that the report must find, and returns at its end."""
 
 import contextlib
-import math
 import os
 import signal
 import subprocess
@@ -83,24 +82,25 @@ def full_disk(bed, truth, random):
         bed.tell("up")
 
 
-def disturb_links(bed, truth, random, delay):
+def disturb_links(bed, truth, random, link):
     peers = [member for member in MEMBERS if member != truth.member]
     if random.random() < 0.4:
         # Nothing tells the two ends of a single link apart.
         peers = truth.involved = [random.choice(peers)]
     truth.strength += "to " + " and ".join(f"node{peer}" for peer in peers)
-    with bed.detour.taken(truth.member, peers, delay):
+    with bed.detour.taken(truth.member, peers, link):
         time.sleep(truth.seconds)
+    time.sleep(1)  # for the packets that are still in flight or are sent again
 
 
 def cut_link(bed, truth, random):
-    disturb_links(bed, truth, random, math.inf)
+    disturb_links(bed, truth, random, "cut 1")
 
 
 def slow_link(bed, truth, random):
     round_trip_ms = random.randint(200, 900)
     truth.strength = f"{round_trip_ms} ms "
-    disturb_links(bed, truth, random, round_trip_ms / 2000)
+    disturb_links(bed, truth, random, f"delay_us {round_trip_ms * 500}")
 
 
 def greedy_client(bed, truth, random):

@@ -4,19 +4,15 @@ Requires network and mount namespaces that belong to this process alone.
 """
 
 import contextlib
-import fcntl
 import os
-import select
 import shlex
 import struct
 import subprocess
 import threading
-import time
-from collections import deque
 from pathlib import Path
 
 MEMBERS = (1, 2, 3)
-NETWORK = "10.0.0"
+NETWORK = "10.77.0"  # that of the relay's hosts
 ROUTER = f"{NETWORK}.254"  # also the address of anchorctl
 ENDS_WITH_PARENT = ["setpriv", "--pdeathsig", "KILL"]
 
@@ -52,32 +48,30 @@ def repeating(step):
 
 
 class Detour:
-    """A route through this process, for kernels without netem."""
+    """The relay, whose hosts are the members' networks. It carries only disturbed packets."""
 
-    def __init__(self):
-        set_interface, plain_packets = 0x400454CA, 0x1001
-        self.device = os.open("/dev/net/tun", os.O_RDWR)
-        fcntl.ioctl(self.device, set_interface, struct.pack("16sH22x", b"detour", plain_packets))
-        ip("link set detour up", "route add default dev detour table 1")
+    def __init__(self, programs, cleanup):
+        command = [programs / "relay", str(len(MEMBERS))]
+        self.relay = cleanup.enter_context(
+            subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        )
+        # The commands that enter the members' networks.
+        self.enter = {
+            member: ["nsenter", f"--net={self.relay.stdout.readline().split()[1]}"]
+            for member in MEMBERS
+        }
 
     @contextlib.contextmanager
-    def taken(self, member, peers, delay):
-        """Delays packets between the member and its peers by these seconds in each direction."""
-        waiting = deque()
-
-        def relay():
-            if select.select([self.device], [], [], 0.005)[0]:
-                waiting.append((time.monotonic() + delay, os.read(self.device, 65536)))
-            while waiting and waiting[0][0] <= time.monotonic():
-                os.write(self.device, waiting.popleft()[1])
-
+    def taken(self, member, peers, link):
+        """Gives both directions between the member and its peers these properties of the relay."""
         ways = [way for peer in peers for way in ((member, peer), (peer, member))]
-        rules = [f"iif to{source} to {address_of(target)} table 1" for source, target in ways]
-        with repeating(relay):
-            ip(*(f"rule add {rule}" for rule in rules))
-            yield
-            ip(*(f"rule del {rule}" for rule in rules))
-            time.sleep(min(delay, 1))
+        for source, target in ways:
+            print("link", source - 1, target - 1, link, file=self.relay.stdin, flush=True)
+            assert self.relay.stdout.readline() == "ok\n"
+            ip(f"route add {address_of(target)} dev wire0", prefix=self.enter[source])
+        yield
+        for source, target in ways:
+            ip(f"route del {address_of(target)} dev wire0", prefix=self.enter[source])
 
 
 def new_control_group(name):
@@ -97,12 +91,9 @@ class Testbed:
         self.groups = {m: new_control_group(f"anchor-test-{os.getpid()}-{m}") for m in MEMBERS}
         for group in filter(None, self.groups.values()):
             cleanup.callback(group.rmdir)
-        settings = Path("/proc/sys/net/ipv4")
-        (settings / "ip_forward").write_text("1")
-        for devices in "all", "default":
-            (settings / "conf" / devices / "rp_filter").write_text("0")
+        Path("/proc/sys/net/ipv4/ip_forward").write_text("1")
         ip("link set lo up")
-        self.detour = Detour()
+        self.detour = Detour(programs, cleanup)
         command = [programs / "launcher", directory, "--network", NETWORK, "--slow-disk"]
         command += ["--", "--disk-reserve", "16MiB"]
         self.launcher = cleanup.enter_context(
@@ -143,15 +134,16 @@ class Testbed:
         self.tell("program", member, script)
 
     def connect(self, member):
-        """Creates the member's network, and returns the command that enters it."""
-        namespace = self.path(member, ".net")
-        namespace.touch()
-        subprocess.run(["unshare", f"--net={namespace}", "true"], check=True)
-        enter = ["nsenter", f"--net={namespace}"]
+        """Connects the member's network to the router, and returns the command that enters it."""
+        enter = self.detour.enter[member]
+        # A packet can arrive through the relay while the route back leads through the router.
+        script = "for file in /proc/sys/net/ipv4/conf/*/rp_filter; do echo 0 >$file; done"
+        subprocess.run([*enter, "sh", "-ec", script], check=True)
         ip(
+            f"route del {NETWORK}.0/24",
+            "link set wire0 mtu 1500",
             f"link add out type veth peer name to{member} netns {os.getpid()}",
             f"address add {address_of(member)} peer {ROUTER} dev out",
-            "link set lo up",
             "link set out up",
             f"route add default via {ROUTER}",
             prefix=enter,

@@ -16,7 +16,7 @@
 
 #include "core/base/assert.h"
 
-namespace anchor::chaos {
+namespace anchor::relay {
 namespace {
 
 constexpr int kInterfaceMtu = 9000;
@@ -108,4 +108,4 @@ bool may_make_hosts() {
   return may;
 }
 
-}  // namespace anchor::chaos
+}  // namespace anchor::relay

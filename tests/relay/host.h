@@ -4,9 +4,9 @@
 #include <functional>
 #include <string>
 
-namespace anchor::chaos {
+namespace anchor::relay {
 
-// A machine as the network sees it: a network namespace with a loopback and one other interface,
+// A machine as the network sees it: a network namespace with a loopback and the interface wire0,
 // whose packets this program carries.
 class Host {
  public:
@@ -34,4 +34,4 @@ class Host {
 // namespace of its own. Requires: no thread has been started yet.
 bool may_make_hosts();
 
-}  // namespace anchor::chaos
+}  // namespace anchor::relay

@@ -7,11 +7,8 @@
 #include <array>
 #include <optional>
 #include <string_view>
-#include <tuple>
 
-#include "core/base/assert.h"
-
-namespace anchor::chaos {
+namespace anchor::relay {
 namespace {
 
 constexpr std::size_t kPacketBytesMost = 64 << 10;
@@ -19,22 +16,18 @@ constexpr std::size_t kPacketBytesMost = 64 << 10;
 constexpr std::size_t kHeaderBytes = 20;
 constexpr std::size_t kLastByteOfDestination = 19;
 
-// Returns how long the packet travels; nullopt if the queue is full.
-std::optional<Clock::duration> travel_time(Speed& speed, std::size_t bytes) {
-  if (speed.megabits_per_second == 0) return Clock::duration();
-  const Clock::time_point now = Clock::now();
-  if (speed.free_at - now > 100ms) return std::nullopt;
-  const std::chrono::nanoseconds sending(8000 * bytes / speed.megabits_per_second);
-  speed.free_at = std::max(speed.free_at, now) + sending;
-  return speed.free_at - now + speed.delay;
-}
-
 }  // namespace
 
+std::optional<Clock::time_point> Wire::Path::enqueue(std::size_t bytes, Clock::time_point now) {
+  if (speed.megabits_per_second == 0) return now + speed.delay;
+  if (free_at - now > speed.queue) return std::nullopt;
+  const std::chrono::nanoseconds sending(8000 * bytes / speed.megabits_per_second);
+  free_at = std::max(free_at, now) + sending;
+  return free_at + speed.delay;
+}
+
 Wire::Wire(std::size_t hosts, std::uint64_t seed)
-    : random_(seed),
-      links_(hosts, std::vector<Link>(hosts)),
-      speeds_(hosts, std::vector<Speed>(hosts)) {
+    : random_(seed), delivered_(hosts), paths_(hosts, std::vector<Path>(hosts)) {
   for (std::size_t i = 0; i < hosts; ++i) {
     hosts_.push_back(std::make_unique<Host>(static_cast<std::uint8_t>(i + 1)));
   }
@@ -48,17 +41,17 @@ Wire::~Wire() {
 
 Link Wire::link(std::size_t from, std::size_t to) const {
   const std::scoped_lock lock(mutex_);
-  return links_[from][to];
+  return paths_.at(from).at(to).link;
 }
 
 void Wire::set_link(std::size_t from, std::size_t to, const Link& link) {
   const std::scoped_lock lock(mutex_);
-  links_[from][to] = link;
+  paths_.at(from).at(to).link = link;
 }
 
 void Wire::set_speed(std::size_t from, std::size_t to, const Speed& speed) {
   const std::scoped_lock lock(mutex_);
-  speeds_[from][to] = speed;
+  paths_.at(from).at(to).speed = speed;
 }
 
 WireCounts Wire::counts() const {
@@ -102,13 +95,15 @@ void Wire::carry(std::size_t from, std::string_view packet) {
   if (number < 1 || number > hosts_.size() || number == from + 1) return;
   const std::size_t to = number - 1;
   const std::scoped_lock lock(mutex_);
-  const Link& link = links_[from][to];
-  if (link.cut) {
+  Path& path = paths_[from][to];
+  const Link& link = path.link;
+  if (link.cut || (link.mtu != 0 && packet.size() > link.mtu)) {
     ++counts_.cut;
     return;
   }
-  const auto travel = travel_time(speeds_[from][to], packet.size());
-  if (!travel || chance(link.loss_ppm)) {
+  const Clock::time_point now = Clock::now();
+  const auto arrival = path.enqueue(packet.size(), now);
+  if (!arrival || chance(link.loss_ppm)) {
     ++counts_.lost;
     return;
   }
@@ -116,25 +111,30 @@ void Wire::carry(std::size_t from, std::string_view packet) {
   counts_.duplicated += twice ? 1 : 0;
   for (int copy = 0; copy < (twice ? 2 : 1); ++copy) {
     ++counts_.carried;
-    if (link.delay_most == Duration() && *travel == Duration()) {
-      // A full queue drops the packet, as queues do.
-      static_cast<void>(!::write(hosts_[to]->wire(), packet.data(), packet.size()));
+    if (link.delay_most == Duration() && *arrival == now) {
+      deliver(to, packet);
       continue;
     }
     ++counts_.delayed;
     const auto most = static_cast<std::uint64_t>(link.delay_most.count());
     const auto delay = std::chrono::microseconds(random_() % (most + 1));
-    late_.push({Clock::now() + *travel + delay, ++last_ordinal_, to, std::string(packet)});
+    late_.push({*arrival + delay, ++last_ordinal_, to, std::string(packet)});
+  }
+}
+
+void Wire::deliver(std::size_t to, std::string_view packet) {
+  // A full queue drops the packet, as queues do.
+  if (::write(hosts_[to]->wire(), packet.data(), packet.size()) > 0) {
+    delivered_[to] += packet.size();
   }
 }
 
 void Wire::deliver_due() {
   const auto now = Clock::now();
   while (!late_.empty() && late_.top().due <= now) {
-    const Late& late = late_.top();
-    static_cast<void>(!::write(hosts_[late.to]->wire(), late.packet.data(), late.packet.size()));
+    deliver(late_.top().to, late_.top().packet);
     late_.pop();
   }
 }
 
-}  // namespace anchor::chaos
+}  // namespace anchor::relay

@@ -1,10 +1,12 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <queue>
 #include <random>
 #include <string>
@@ -13,10 +15,10 @@
 #include <tuple>
 #include <vector>
 
+#include "core/base/time.h"
 #include "tests/relay/host.h"
-#include "tests/cluster/harness/eventually.h"
 
-namespace anchor::chaos {
+namespace anchor::relay {
 
 using Clock = std::chrono::steady_clock;
 
@@ -27,14 +29,16 @@ struct Link {
   std::uint32_t duplicate_ppm = 0;
   // Each packet is delayed by a random time up to this, so that packets overtake one another.
   Duration delay_most{};
+  // Larger packets are dropped without notice. Zero: no limit.
+  std::size_t mtu = 0;
 };
 
-// A link's lasting speed. Packets that would queue for more than 100 ms are dropped.
+// A link's lasting speed.
 struct Speed {
   Duration delay{};
-  std::uint64_t megabits_per_second = 0;  // zero: neither a limit nor a delay
-  // When the link has sent the packets in its queue.
-  Clock::time_point free_at{};
+  std::uint64_t megabits_per_second = 0;  // zero: no limit
+  // Packets that would wait longer for the link are dropped.
+  Duration queue = 100ms;
 };
 
 struct WireCounts {
@@ -60,8 +64,21 @@ class Wire {
   void set_link(std::size_t from, std::size_t to, const Link& link);
   void set_speed(std::size_t from, std::size_t to, const Speed& speed);
   WireCounts counts() const;
+  // Includes the headers of IP and TCP.
+  std::uint64_t bytes_delivered_to(std::size_t host) const { return delivered_.at(host); }
 
  private:
+  // One direction between two hosts.
+  struct Path {
+    Link link;
+    Speed speed;
+    // When the link has sent the packets in its queue.
+    Clock::time_point free_at;
+
+    // Returns when the packet arrives; nullopt if the queue is full.
+    std::optional<Clock::time_point> enqueue(std::size_t bytes, Clock::time_point now);
+  };
+
   struct Late {
     Clock::time_point due;
     std::uint64_t ordinal;
@@ -76,6 +93,7 @@ class Wire {
   void run();
   void take_from(std::size_t host);
   void carry(std::size_t from, std::string_view packet);
+  void deliver(std::size_t to, std::string_view packet);
   void deliver_due();
   bool chance(std::uint32_t ppm) { return random_() % 1'000'000 < ppm; }
 
@@ -83,14 +101,14 @@ class Wire {
   std::mt19937_64 random_;
   std::priority_queue<Late> late_;
   std::uint64_t last_ordinal_ = 0;
+  std::vector<std::atomic<std::uint64_t>> delivered_;
 
   mutable std::mutex mutex_;  // protects the members below
-  std::vector<std::vector<Link>> links_;
-  std::vector<std::vector<Speed>> speeds_;
+  std::vector<std::vector<Path>> paths_;
   WireCounts counts_;
 
   std::atomic<bool> stopping_ = false;
   std::thread thread_;
 };
 
-}  // namespace anchor::chaos
+}  // namespace anchor::relay

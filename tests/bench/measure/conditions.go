@@ -45,7 +45,7 @@ Mbit/s and its round trip in milliseconds.
   mtu-to-leader,               packets above 1,400 bytes are  writes at the other servers pause for
     mtu-from-leader            lost in this direction         at most 15 s
 
-Each server has a network namespace with a tun device. This program relays the packets, and TCP
+Each server has a network namespace with a tun device. build/relay carries the packets, and TCP
 uses CUBIC. That needs root or "unshare --map-root-user", /dev/net/tun, and Linux 5.19.
 
 Clients reach each server directly. They write to each server in turn, do not wait for earlier
@@ -170,7 +170,7 @@ func compareConditions(r *run) {
 	// Debian has ip in a directory that only root's PATH includes.
 	os.Setenv("PATH", os.Getenv("PATH")+":/usr/sbin")
 	// Names what this machine lacks once, and not for each row.
-	newHost(1)
+	newHost(startRelay(r.setup, 1), 0).relay.input.Close()
 	if r.has("systems", "anchor") {
 		must(exec.LookPath(r.anchor()))
 		must(exec.LookPath(filepath.Join(r.Programs, "anchor-sim")))

@@ -1,17 +1,18 @@
-// Network namespaces, and links between them that need no netem: this program relays the packets.
+// Network namespaces with links between them, which the program of tests/relay provides.
 
 package main
 
 import (
+	"bufio"
 	"fmt"
 	"io"
-	"math/rand"
 	"net"
 	"os"
+	"path/filepath"
 	"runtime"
+	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -28,62 +29,52 @@ type link struct {
 
 func (l link) bytesPerSecond() float64 { return float64(l.megabits) * 1e6 / 8 }
 
-// A wire carries the packets of one direction, in their order.
-type wire struct {
-	mutex     sync.Mutex
-	link      link
-	busyUntil time.Time
-	packets   chan packet
-	delivered atomic.Int64 // bytes, with the headers of IP and TCP
+// A relay is the process that carries the packets. It ends with its input.
+type relay struct {
+	mutex  sync.Mutex
+	input  io.WriteCloser
+	output *bufio.Scanner
 }
 
-type packet struct {
-	bytes   []byte
-	arrival time.Time
+func startRelay(s setup, hosts int) *relay {
+	process := command(filepath.Join(s.Build, "relay"), fmt.Sprint(hosts))
+	r := &relay{input: must(process.StdinPipe()),
+		output: bufio.NewScanner(must(process.StdoutPipe()))}
+	check(process.Start())
+	return r
 }
 
-func (w *wire) set(l link) {
-	w.mutex.Lock()
-	defer w.mutex.Unlock()
-	w.link = l
-}
-
-// Sends a copy of the packet, unless the queue is full or the packet is lost.
-func (w *wire) send(bytes []byte) {
-	w.mutex.Lock()
-	defer w.mutex.Unlock()
-	now := time.Now()
-	wait := larger(w.busyUntil.Sub(now), 0)
-	if wait > w.link.queue || (w.link.mtu > 0 && len(bytes) > w.link.mtu) {
-		return
+func (r *relay) readLine() string {
+	if !r.output.Scan() {
+		fail("the relay has ended")
 	}
-	if w.link.megabits > 0 {
-		wait += time.Duration(float64(len(bytes)) / w.link.bytesPerSecond() * float64(time.Second))
-	}
-	w.busyUntil = now.Add(wait)
-	if 100*rand.Float64() >= w.link.lossPercent {
-		w.packets <- packet{append([]byte(nil), bytes...), w.busyUntil.Add(w.link.roundTrip / 2)}
-	}
+	return r.output.Text()
 }
 
-func (w *wire) deliverTo(device *os.File) {
-	for p := range w.packets {
-		// time.Sleep may be a millisecond late, which is more than a LAN's round trip.
-		for wait := time.Until(p.arrival); wait > 0; wait = time.Until(p.arrival) {
-			timeout := unix.NsecToTimespec(int64(wait))
-			unix.Nanosleep(&timeout, nil)
-		}
-		w.delivered.Add(int64(must(device.Write(p.bytes))))
-	}
+func (r *relay) ask(words ...any) string {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	must(fmt.Fprintln(r.input, words...))
+	return r.readLine()
 }
 
-// A host is a network namespace with a tun device. The namespace has no name, so it vanishes with
-// this process and its children.
+// A host is a network namespace of the relay.
 type host struct {
-	ip     string
-	device *os.File
-	wires  map[string]*wire // by the destination's address
-	tasks  chan func()
+	relay *relay
+	index int
+	ip    string
+	tasks chan func()
+}
+
+func (h *host) setLinkTo(to *host, l link) {
+	h.relay.ask("link", h.index, to.index, "megabits", l.megabits, "mtu", l.mtu,
+		"delay_us", l.roundTrip.Microseconds()/2, "queue_us", l.queue.Microseconds(),
+		"loss_ppm", int(l.lossPercent*1e4))
+}
+
+// Returns the bytes that the links have delivered to the host, with the headers of IP and TCP.
+func (h *host) bytesReceived() float64 {
+	return must(strconv.ParseFloat(h.relay.ask("delivered", h.index), 64))
 }
 
 // Runs the task on the host's thread. Its sockets and child processes belong to the namespace.
@@ -93,9 +84,10 @@ func (h *host) do(task func()) {
 	<-done
 }
 
-func newHost(number int) *host {
-	h := &host{ip: fmt.Sprint("192.0.2.", number), wires: map[string]*wire{},
-		tasks: make(chan func())}
+// Returns the host that the relay names next.
+func newHost(r *relay, index int) *host {
+	address, path, _ := strings.Cut(r.readLine(), " ")
+	h := &host{relay: r, index: index, ip: address, tasks: make(chan func())}
 	go func() {
 		runtime.LockOSThread()
 		for task := range h.tasks {
@@ -103,15 +95,13 @@ func newHost(number int) *host {
 		}
 	}()
 	h.do(func() {
-		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
-			fail("cannot create a network namespace: %v; run this as root, or under "+
-				"'unshare --map-root-user'", err)
-		}
-		h.device = openTun("tun0")
+		namespace := must(os.Open(path))
+		defer namespace.Close()
+		check(unix.Setns(int(namespace.Fd()), unix.CLONE_NEWNET))
 		// The route selects CUBIC, because a namespace's default is limited by the machine's.
 		ip := command("ip", "-batch", "-")
-		ip.Stdin = strings.NewReader("link set lo up\nlink set tun0 txqueuelen 10000 up\n" +
-			"address add " + h.ip + " dev tun0\nroute add 192.0.2.0/24 dev tun0 congctl cubic\n")
+		ip.Stdin = strings.NewReader("link set wire0 mtu 1500 txqueuelen 10000\n" +
+			"route replace 10.77.0.0/24 dev wire0 congctl cubic\n")
 		if err := ip.Run(); err != nil {
 			fail("cannot set up a route with CUBIC: %v; this needs iproute2 and tcp_cubic", err)
 		}
@@ -119,42 +109,18 @@ func newHost(number int) *host {
 	return h
 }
 
-func openTun(name string) *os.File {
-	descriptor, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_CLOEXEC, 0)
-	if err != nil {
-		fail("cannot open /dev/net/tun: %v; load the module tun, or give the container this "+
-			"device, and make it writable for this user", err)
-	}
-	request := must(unix.NewIfreq(name))
-	request.SetUint16(unix.IFF_TUN | unix.IFF_NO_PI)
-	check(unix.IoctlIfreq(descriptor, unix.TUNSETIFF, request))
-	return os.NewFile(uintptr(descriptor), name)
-}
-
-// Passes each IPv4 packet that leaves the host to the wire for its destination.
-func (h *host) relay() {
-	buffer := make([]byte, 1<<16)
-	for {
-		bytes := buffer[:must(h.device.Read(buffer))]
-		if w := h.wires[net.IP(bytes[16:20]).String()]; bytes[0]>>4 == 4 && w != nil {
-			w.send(bytes)
-		}
-	}
-}
-
 // Returns hosts with a link between each two. Fails unless their connections use CUBIC.
-func newNetwork(size int, l link) (hosts []*host) {
+func newNetwork(s setup, size int, l link) (hosts []*host) {
+	r := startRelay(s, size)
 	for len(hosts) < size {
-		hosts = append(hosts, newHost(len(hosts)+1))
+		hosts = append(hosts, newHost(r, len(hosts)))
 	}
 	for _, from := range hosts {
 		for _, to := range hosts {
 			if to != from {
-				from.wires[to.ip] = &wire{link: l, packets: make(chan packet, 1<<16)}
-				go from.wires[to.ip].deliverTo(to.device)
+				from.setLinkTo(to, l)
 			}
 		}
-		go from.relay()
 	}
 	timePlainTCP(hosts[0], hosts[1], 1)
 	return hosts

@@ -136,7 +136,7 @@ func measureCatchUp(c condition, servers *sites) figures {
 		return noLeader()
 	}
 	goal := leader.state().Header.Revision
-	before, began := servers.bytesTo(receiver), time.Now()
+	before, began := receiver.bytesReceived(), time.Now()
 	servers.start(receiver, etcdOptions...)
 	finish := servers.startWrites(c.writeLoad, func(s *site) bool { return s == receiver })
 	waitForPauses := inBackground(func() {
@@ -147,21 +147,21 @@ func measureCatchUp(c condition, servers *sites) figures {
 	})
 	// The transfer has begun when more has arrived than handshakes and heartbeats explain.
 	poll(10*time.Millisecond, startLimit,
-		func() bool { return servers.bytesTo(receiver)-before > 32<<10 })
+		func() bool { return receiver.bytesReceived()-before > 32<<10 })
 	f := figures{"snapshot": size, "until_transfer": time.Since(began).Seconds()}
 	if poll(50*time.Millisecond, catchUpLimit(c.link),
 		func() bool { return receiver.state().Header.Revision >= goal }) {
 		f["catch_up"] = time.Since(began).Seconds()
 	}
-	f["sent_percent"] = 100 * (servers.bytesTo(receiver) - before) / size
+	f["sent_percent"] = 100 * (receiver.bytesReceived() - before) / size
 	waitForPauses()
 	f.add("", finish())
 	servers.killAll()
 	// The kernel still sends what the killed servers have left in their sockets.
 	poll(0, startLimit, func() bool {
-		before := servers.bytesTo(receiver)
+		before := receiver.bytesReceived()
 		time.Sleep(time.Second)
-		return servers.bytesTo(receiver) == before
+		return receiver.bytesReceived() == before
 	})
 	f["plain_rate"] = size / timePlainTCP(leader.host, receiver.host, int(size))
 	return withShareOfPlainTCP(f)
@@ -317,7 +317,8 @@ func wrongMTU(toLeader bool) scenario {
 		for _, s := range servers.all {
 			if s != leader {
 				others = append(others, s)
-				choose(toLeader, s.wires[leader.ip], leader.wires[s.ip]).set(narrow)
+				from, to := choose(toLeader, s, leader), choose(toLeader, leader, s)
+				from.setLinkTo(to.host, narrow)
 			}
 		}
 		pause := servers.longestPause(others, c)

@@ -33,7 +33,7 @@ type sites struct {
 // Creates the hosts, but starts no server.
 func newSites(s setup, l link) *sites {
 	c := &sites{setup: s}
-	for i, h := range newNetwork(3, l) {
+	for i, h := range newNetwork(s, 3, l) {
 		h, name := h, fmt.Sprint("n", i+1)
 		dial := func(ctx context.Context, network, address string) (c net.Conn, err error) {
 			h.do(func() { c, err = new(net.Dialer).DialContext(ctx, network, address) })
@@ -96,8 +96,8 @@ func (c *sites) setLinks(l link, of ...*site) {
 	for _, s := range of {
 		for _, other := range c.all {
 			if other != s {
-				s.wires[other.ip].set(l)
-				other.wires[s.ip].set(l)
+				s.setLinkTo(other.host, l)
+				other.setLinkTo(s.host, l)
 			}
 		}
 	}
@@ -123,16 +123,6 @@ func (s *site) timeClient() float64 {
 		seconds = append(seconds, time.Since(began).Seconds())
 	}
 	return quantiles(seconds).number("p50")
-}
-
-// Returns the bytes that the links have delivered to the site.
-func (c *sites) bytesTo(s *site) (bytes float64) {
-	for _, other := range c.all {
-		if other != s {
-			bytes += float64(other.wires[s.ip].delivered.Load())
-		}
-	}
-	return bytes
 }
 
 func (s *site) request(timeout time.Duration, method, path, body string) ([]byte, error) {
