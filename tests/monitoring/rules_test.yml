@@ -349,8 +349,6 @@ tests:
     input_series:
       - *a1_up
       - *a1_has_leader
-      - series: anchor_backup_last_success_timestamp_seconds{cluster="a", instance="b1"}
-        values: 0+60x5
       - series: anchor_backup_age_seconds{cluster="a", instance="a1", target="dead"}
         values: 0x5 60+60x44 stale
       - series: anchor_backup_age_limit_seconds{cluster="a", instance="a1", target="dead"}
@@ -366,22 +364,6 @@ tests:
         eval_time: 39m
         exp_samples:
           - {labels: '{alertname="AnchorBackupBehind", cluster="a", target="dead"}', value: 1}
-      - *cleared
-
-  - name: a backup agent that reports to no server stops, and another one starts later
-    interval: 1m
-    input_series:
-      - *a1_up
-      - *a1_has_leader
-      - series: anchor_backup_last_success_timestamp_seconds{cluster="a", instance="b1"}
-        values: 0+60x5
-      - series: anchor_backup_last_success_timestamp_seconds{cluster="a", instance="b2"}
-        values: _x30 1800+60x69
-    promql_expr_test:
-      - expr: *firing
-        eval_time: 19m
-        exp_samples:
-          - {labels: '{alertname="AnchorBackupBehind", cluster="a"}', value: 1}
       - *cleared
 
   - name: one backup agent has a gap, another keeps failing, and a third fails once

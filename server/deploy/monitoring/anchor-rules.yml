@@ -216,20 +216,15 @@ groups:
           description: Replace the file. The server loads it without a restart.
           runbook: docs/operate/runbooks.md#anchorcertificateexpiring
 
-      # The servers remember a backup until it is retired. The second part is for older versions,
-      # where only the agent knows the age. It looks back, so that it outlasts the agent.
+      # The servers remember a backup until it is retired.
       - alert: AnchorBackupBehind
         expr: |
           min by (cluster, target) (anchor_backup_age_seconds)
             > max by (cluster, target) (anchor_backup_age_limit_seconds)
-          or (
-            time() - max by (cluster) (max_over_time(anchor_backup_last_success_timestamp_seconds[7d])) > 300
-            unless on (cluster) count by (cluster) (last_over_time(anchor_backup_age_seconds[8d]))
-          )
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The backup {{ with $labels.target }}{{ . }} {{ end }}of {{ $labels.cluster }} lacks the writes of {{ $value | humanizeDuration }}.
+          summary: The backup {{ $labels.target }} of {{ $labels.cluster }} lacks the writes of {{ $value | humanizeDuration }}.
           description: No agent runs, or it reaches neither the cluster nor its target. See the agent's log.
           runbook: docs/operate/runbooks.md#anchorbackupbehind
 
