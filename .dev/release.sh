@@ -2,19 +2,26 @@
 # Packages, releases, and the tests on other systems. The last two build the current commit in clean
 # Debian roots.
 
-# --test is for ./dev check, here and in cmd_release.
-cmd_package() {
-  [[ $* != --chart ]] || exec server/deploy/helm/package.sh build
-  [[ $# == 0 || ($1 == --test && $# -le 2) ]] || fail_usage "package: unexpected arguments '$*'"
+build_package() {
   install_missing debhelper
   build release anchor_manuals
   server/deploy/build_deb.sh build
-  (($# > 0)) || return 0
+}
+
+cmd_package() {
+  [[ $* != --chart ]] || exec server/deploy/helm/package.sh build
+  (($# == 0)) || fail_usage "package: the only option is --chart"
+  build_package
+}
+
+check_package() {
+  (($# <= 1)) || fail_usage "package: the only argument is the earlier release"
+  build_package
   install_missing debootstrap iproute2 jq procps systemd-container
   install_for_earlier_releases
   build release anchor_client launcher
   local released
-  released=$(tests/compat/released.sh "${@:2}")
+  released=$(tests/compat/released.sh "$@")
   as_root tests/package/run.sh build "$released"
   as_root tests/client/run.sh build --clean-root "$released"
 }
@@ -41,12 +48,19 @@ require_current_release() {
     fail "build/release is of another commit; run ./dev release"
 }
 
-cmd_release() {
-  [[ $* =~ ^(|--test)$ ]] || fail_usage "release: unexpected arguments '$*'"
+build_release() {
   require_clean_commit release
   install_missing debootstrap git
   as_root server/deploy/release/make.sh
-  (($# > 0)) || return 0
+}
+
+cmd_release() {
+  no_arguments release "$@"
+  build_release
+}
+
+check_release() {
+  build_release
   install_missing binutils{,-aarch64-linux-gnu} debhelper dnsmasq-base iproute2 jq procps python3 \
     runc skopeo systemd-container umoci xz-utils
   install_for_earlier_releases

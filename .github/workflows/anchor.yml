@@ -46,7 +46,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
-      - run: ./dev release --test
+      - run: ./dev check release --
       - uses: actions/upload-artifact@v4
         with:
           name: release
