@@ -28,10 +28,10 @@ check_helm_chart() {
   find_conda_program HELM kubernetes-helm helm
   command -v busybox >/dev/null || install_missing busybox
   install_missing dnsmasq-base iproute2 libseccomp2 openssl python3 python3-yaml
-  PATH=$KUBE_BIN:$PATH /usr/bin/python3 tests/kubernetes/chart_test.py
+  PATH=$KUBE_BIN:$PATH /usr/bin/python3 -B tests/kubernetes/chart_test.py
   build release anchor anchorctl
   unshare --map-root-user --net true || skip "this machine allows no user namespaces"
-  PROGRAMS=build /usr/bin/python3 -B tests/kubernetes/rendered_pods_test.py
+  as_root env HELM="$HELM" PROGRAMS=build /usr/bin/python3 -B tests/kubernetes/chart_pods_test.py
   unpack_container_runtime "$runtime"
   as_root env KUBE_BIN="$KUBE_BIN" HELM="$HELM" tests/kubelet/run.sh "$runtime" \
     "$images"/anchor{,-etcd}-"$(.dev/version.sh)-image-$architecture.tar"

@@ -1,20 +1,16 @@
 """The Helm chart, without a cluster. Needs kubectl, and helm in the variable HELM."""
 
 import json
-import os
-import re
 import shutil
-import subprocess
 import tempfile
 import unittest
 from pathlib import Path
 
-import lookup_server
 import yaml
+from generate import S3, for_kustomize, manifests
+from imitation import run
+from rendering import DEPLOY, HELM, ROOT, helm, kustomize, package, render, servers
 
-ROOT = Path(__file__).resolve().parents[2]
-DEPLOY = ROOT / "server/deploy"
-S3 = {"target": "s3", "s3": {"url": "s3://bucket/anchor"}}
 MONITORING = dict.fromkeys(("annotations", "serviceMonitor", "rules", "dashboard"), True)
 EVERYTHING = {
     "tls": {
@@ -28,75 +24,9 @@ EVERYTHING = {
     "monitoring": MONITORING | {"tokenSecretName": "token", "labels": {"release": "prometheus"}},
 }
 
-# All that the chart's objects may have beyond kustomize's. The chart also has the Job NAME-resize.
-CHART_LABELS = re.compile(r"app\.kubernetes\.io/(instance|version|managed-by|component)")
-DEFAULTS = [("imagePullPolicy", "IfNotPresent"), ("scheme", "HTTP"), ("type", "ClusterIP")]
-# kustomize has the backup's URL in the Secret, which is therefore required.
-BACKUP_URL = {"name": "BACKUP_URL", "value": S3["s3"]["url"]}
-OPTIONAL_SECRET = {"secretRef": {"name": "anchor-backup", "optional": True}}
-
-
-def run(*words, **environment):
-    done = subprocess.run(
-        words, capture_output=True, text=True, timeout=300, env=os.environ | environment
-    )
-    if done.returncode != 0:
-        raise RuntimeError(done.stdout + done.stderr)
-    return done.stdout
-
-
-def package(folder):
-    output = Path(scratch.name, folder)
-    return Path(run(DEPLOY / "helm/package.sh", output, SOURCE_DATE_EPOCH="1700000000").strip())
-
-
-def helm(*words, values, source=None, config=os.devnull):
-    file = Path(scratch.name, "values.json")
-    file.write_text(json.dumps(values))
-    words = [*words, source or chart, "--values", file]
-    return run(os.environ["HELM"], *words, KUBECONFIG=config, KUBECACHEDIR=scratch.name)
-
-
-def by_name(text):
-    objects = filter(None, yaml.safe_load_all(text))
-    return {f"{each['kind']}/{each['metadata']['name']}": each for each in objects}
-
-
-def render(values, release="anchor", source=None, upgrade=False, cluster=None):
-    """`cluster` has the objects that `lookup` finds."""
-    words = ["template", release, "--namespace=store", f"--is-upgrade={upgrade}"]
-    if cluster is None:
-        return by_name(helm(*words, values=values, source=source))
-    words += ["--dry-run=server", "--disable-openapi-validation"]
-    with lookup_server.serving(cluster) as config:
-        return by_name(helm(*words, values=values, config=config))
-
-
-def servers(count):
-    return {"StatefulSet/anchor": {"spec": {"replicas": count}}}
-
 
 def claims(*numbers):
     return {f"PersistentVolumeClaim/data-anchor-{number}": {} for number in numbers}
-
-
-def kustomize(path):
-    return by_name(run("kubectl", "kustomize", DEPLOY / "kubernetes" / path, KUBECONFIG=os.devnull))
-
-
-def without_differences(value):
-    if value == OPTIONAL_SECRET:
-        return {"secretRef": {"name": "anchor-backup"}}
-    if isinstance(value, list):
-        return [without_differences(each) for each in value if each != BACKUP_URL]
-    if isinstance(value, dict):
-        return {
-            key: without_differences(each)
-            for key, each in value.items()
-            if (key, each) not in [*DEFAULTS, ("env", [BACKUP_URL])]
-            and not CHART_LABELS.fullmatch(key)
-        }
-    return value
 
 
 def find(value, wanted):
@@ -116,20 +46,13 @@ def nested(path, value):
     return value
 
 
-def setUpModule():
-    global scratch, chart
-    scratch = tempfile.TemporaryDirectory()
-    unittest.addModuleCleanup(scratch.cleanup)
-    chart = package("first")
-
-
 class Package(unittest.TestCase):
     def test_is_reproducible(self):
-        self.assertEqual(package("second").read_bytes(), chart.read_bytes())
+        self.assertEqual(package("second").read_bytes(), package().read_bytes())
 
     def test_has_the_projects_version(self):
         version = run(ROOT / ".dev/version.sh").strip()
-        fields = yaml.safe_load(run(os.environ["HELM"], "show", "chart", chart))
+        fields = yaml.safe_load(run(HELM, "show", "chart", package()))
         self.assertEqual((fields["version"], fields["appVersion"]), (version, version))
         self.assertEqual(set(find(render(EVERYTHING), "image")), {f"anchor:{version}"})
 
@@ -141,6 +64,10 @@ class Package(unittest.TestCase):
 class Objects(unittest.TestCase):
     maxDiff = None
 
+    def test_generated_manifests_are_current(self):
+        for path, text in manifests().items():
+            self.assertEqual(path.read_text(), text, "run tests/kubernetes/generate.py")
+
     def test_equal_those_of_kustomize(self):
         for values, paths in [
             ({}, ["overlays/three"]),
@@ -149,7 +76,7 @@ class Objects(unittest.TestCase):
             ({"backup": S3}, ["overlays/three", "backup"]),
         ]:
             with self.subTest(paths):
-                objects = without_differences(render(values))
+                objects = for_kustomize(render(values))
                 del objects["Job/anchor-resize"]
                 expected = {name: each for path in paths for name, each in kustomize(path).items()}
                 self.assertEqual(yaml.dump(objects), yaml.dump(expected))
@@ -297,9 +224,9 @@ class Objects(unittest.TestCase):
 
 class Dependency(unittest.TestCase):
     def parent(self, *dependencies):
-        folder = Path(tempfile.mkdtemp(dir=scratch.name))
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (folder / "charts").mkdir()
-        shutil.copy(chart, folder / "charts")
+        shutil.copy(package(), folder / "charts")
         fields = {"apiVersion": "v2", "name": "shop", "version": "1.0.0"}
         fields["dependencies"] = [
             {"name": "anchor", "version": "*"} | each for each in dependencies

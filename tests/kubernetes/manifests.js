@@ -1,7 +1,6 @@
 // Renders the manifests, and checks them against Kubernetes' schemas.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { Deployment } from "kubernetes-models/apps/v1/Deployment";
 import { StatefulSet } from "kubernetes-models/apps/v1/StatefulSet";
@@ -12,9 +11,6 @@ import { parseAllDocuments } from "yaml";
 
 const SOURCES = fileURLToPath(new URL("../..", import.meta.url));
 export const OVERLAYS = `${SOURCES}/server/deploy/kubernetes/overlays`;
-
-/** @param {string} path relative to the repository */
-export const readSource = (path) => readFileSync(`${SOURCES}/${path}`, "utf8");
 
 export const VERSION = execFileSync(`${SOURCES}/.dev/version.sh`).toString().trim();
 

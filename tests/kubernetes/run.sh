@@ -2,11 +2,11 @@
 # Checks the manifests in server/deploy/kubernetes against Kubernetes' schemas, then plays the life
 # of their pods on real servers. Exits with 77 after the first part without root or namespaces.
 #
-#   tests/kubernetes/run.sh build [PATTERN]    PATTERN selects scenarios by name
+#   tests/kubernetes/run.sh build [PATTERN]    PATTERN selects scenarios by description
 set -euo pipefail
 
-PROGRAMS=$(realpath "${1:?usage: $0 DIRECTORY_WITH_PROGRAMS [PATTERN]}")
-export PROGRAMS PATH=$PATH:/usr/sbin KUBECONFIG=/dev/null
+programs=$(realpath "${1:?usage: $0 DIRECTORY_WITH_PROGRAMS [PATTERN]}")
+export PATH=$PATH:/usr/sbin KUBECONFIG=/dev/null
 cd "$(dirname "$0")"
 
 for tool in kubectl:kubernetes-client dnsmasq:dnsmasq-base ip:iproute2 node:nodejs; do
@@ -16,7 +16,6 @@ done
 [[ -d node_modules ]] ||
   { echo "npm's packages are missing; ./dev check manifests installs them" >&2; exit 1; }
 
-# All processes, mounts and networks of the test end with these namespaces.
 isolated=(unshare --net --mount --pid --mount-proc --kill-child)
 if ! "${isolated[@]}" true 2>/dev/null; then
   node manifests_test.js
@@ -24,5 +23,6 @@ if ! "${isolated[@]}" true 2>/dev/null; then
   exit 77
 fi
 "${isolated[@]}" node manifests_test.js
-exec timeout --foreground --signal KILL 600 "${isolated[@]}" \
-  node --test-name-pattern="${2:-.}" pod_life_test.js
+# Debian's Python has the module of python3-yaml.
+exec timeout --foreground --signal KILL 600 \
+  /usr/bin/python3 -B pod_life_test.py "$programs" "${2:-}"

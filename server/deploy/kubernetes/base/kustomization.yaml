@@ -1,5 +1,5 @@
-# See docs/operate/kubernetes.md. tests/kubelet/chart_test.py keeps these manifests equal to the
-# Helm chart, so change both together.
+# See docs/operate/kubernetes.md. The templates in server/deploy/helm give the reasons for the
+# settings.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -53,7 +53,10 @@ securityContext:
 terminationMessagePolicy: FallbackToLogsOnError
 {{- end }}
 
-{{/* The variables of anchorctl in other pods than the servers'. The founders exist at each size. */}}
+{{/*
+The variables of anchorctl in other pods than the servers'. The agent compares its endpoints, so each
+is one server. The founders exist at each size.
+*/}}
 {{- define "anchor.clientEnv" -}}
 {{- $name := include "anchor.name" . -}}
 {{- $peers := include "anchor.peers" . -}}

@@ -1,5 +1,3 @@
-{{- /* server/deploy/kubernetes/base/statefulset.yaml gives the reasons for these settings. */ -}}
-
 {{- define "anchor.antiAffinity" -}}
 {{- $selector := dict "matchLabels" (include "anchor.selector" (list . "anchor") | fromYaml) -}}
 {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector | toJson -}}
@@ -23,6 +21,7 @@ metadata:
 spec:
   replicas: {{ .Values.size }}
   serviceName: {{ $name }}-peers
+  # No pod is ready without a quorum, so pods must not wait for each other to start.
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
@@ -58,6 +57,7 @@ spec:
             - --http-port=8001
             - --advertise=$(POD_NAME).{{ include "anchor.peers" . }}:9001
             - --peers={{ include "anchor.peers" . }}:9001
+            # Stays the same for any number of replicas.
             - --founders={{ $name }}-0,{{ $name }}-1,{{ $name }}-2
             {{- if .Values.tls.enabled }}
             - --tls-cert=/etc/anchor/tls/$(POD_NAME).crt
@@ -75,11 +75,14 @@ spec:
               valueFrom:
                 fieldRef: {fieldPath: metadata.namespace}
             - {name: ANCHOR_LISTEN, value: 0.0.0.0}
+            # Longer than the defaults, because pods share their cores and disks.
             - {name: ANCHOR_ELECTION_TIMEOUT, value: 1s}
             - {name: ANCHOR_HEARTBEAT_INTERVAL, value: 100ms}
             - {name: ANCHOR_QUOTA_BYTES, value: {{ .Values.quota }}}
+            # Lets the console write when it is opened under the Service's name.
             - name: ANCHOR_CORS_ORIGIN
               value: {{ $service }}:8001,{{ $service }}.{{ .Values.clusterDomain }}:8001
+            # For anchorctl, in preStop and in kubectl exec.
             - {name: ANCHOR_ENDPOINTS, value: "localhost:8001"}
             {{- if .Values.tls.enabled }}
             - {name: ANCHOR_TLS_CA, value: {{ include "anchor.caPath" . }}}
@@ -90,6 +93,7 @@ spec:
           ports:
             - {name: peer, containerPort: 9001}
             - {name: client, containerPort: 8001}
+          # A server reads its data before it listens.
           startupProbe:
             {{- include "anchor.probe" (list . "/livez") | nindent 12 }}
             periodSeconds: 2
@@ -100,12 +104,15 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 3
+          # Independent of the quorum, which a restart would not bring back.
           livenessProbe:
             {{- include "anchor.probe" (list . "/livez") | nindent 12 }}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
           lifecycle:
+            # Transfers leadership, then keeps serving while the Service drops this pod. If the
+            # transfer fails, the server hands leadership over on SIGTERM.
             preStop:
               exec:
                 command:

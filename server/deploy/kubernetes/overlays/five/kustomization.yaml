@@ -1,3 +1,4 @@
+# The three founders create the cluster, and the other two pods join it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 bases:

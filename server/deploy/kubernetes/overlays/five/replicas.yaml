@@ -1,4 +1,2 @@
-# The three founders create the cluster, and the other two pods join it.
-- op: replace
-  path: /spec/replicas
-  value: 5
+# Generated from the Helm chart by tests/kubernetes/generate.py. Do not edit.
+- {op: replace, path: /spec/replicas, value: 5}

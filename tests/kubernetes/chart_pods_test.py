@@ -1,6 +1,6 @@
 """Runs the chart's rendered commands with real servers, in namespaces that end with the test.
 
-Needs busybox, openssl, helm in the variable HELM, and the directory of anchor in PROGRAMS.
+Needs root, busybox, openssl, helm in the variable HELM, and the directory of anchor in PROGRAMS.
 """
 
 import json
@@ -10,26 +10,23 @@ import signal
 import socket
 import ssl
 import sys
-import time
+import threading
 import unittest
 from pathlib import Path
 
-import chart_test
-from chart_test import ROOT, find, render, run
-from rendered_pods import HOST, PROGRAMS, SERVFAIL, Dns, Pod, prepare_host
+from imitation import DOMAIN, IMAGE, Namespace, Pod, eventually, isolate, run
+from rendering import ROOT, render, servers
 
 sys.path.append(str(ROOT / "tests/backup"))
 from failing_s3 import FailingS3  # noqa: E402
 
-PEERS = "anchor-peers.store.svc.cluster.local"
+PEERS = f"anchor-peers.{DOMAIN}"
 EC_KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-config", os.devnull)
 
 
 def setUpModule():
-    global dns
-    chart_test.setUpModule()
-    prepare_host(os.environ["PROGRAMS"])
-    dns = Dns()
+    for name in "nslookup", "wget":
+        (IMAGE / name).symlink_to(shutil.which("busybox"))
     create_ca()
 
 
@@ -58,31 +55,22 @@ def issue(**spec):
     return {"tls.crt": certificate, "tls.key": key, "ca.crt": Path("/run/ca.crt").read_text()}
 
 
-def pod_of(workload, secrets, name="pod"):
-    return Pod(next(find(workload, "template"))["spec"], name, secrets)
-
-
-def eventually(function):
-    deadline, error = time.monotonic() + 60, None
-    while time.monotonic() < deadline:
-        try:
-            if function():
-                return
-        except RuntimeError as caught:
-            error = caught
-        time.sleep(0.3)
-    logs = "\n".join(log.read_text()[-1500:] for log in Path("/run").glob("*/log"))
-    raise AssertionError(f"timed out; last error: {error}\n{logs}")
+def answer_with_servfail(listener):
+    while True:
+        query, sender = listener.recvfrom(4096)
+        listener.sendto(query[:2] + b"\x81\x82" + query[4:], sender)
 
 
 class HookWithoutMemberList(unittest.TestCase):
     """anchorctl fails without waiting, because the Secret with the CA does not exist yet."""
 
-    def hook(self, pods, domain="cluster.local", cluster=None, **values):
+    def hook(self, pods, domain="cluster.local", cluster=None, dns_options=(), **values):
+        namespace = self.enterContext(Namespace())
         names = ["kubernetes.default", *(f"anchor-{each}.anchor-peers.store" for each in pods)]
-        dns.names = {f"{name}.svc.{domain}": [HOST] for name in names}
+        records = [f"--host-record={name}.svc.{domain},{namespace.gateway}" for name in names]
+        namespace.serve_dns([*records, *dns_options])
         objects = render({"tls": {"enabled": True}} | values, upgrade=True, cluster=cluster)
-        return pod_of(objects["Job/anchor-resize"], {})
+        return Pod(namespace, objects["Job/anchor-resize"])
 
     def refuses(self, hook, reason):
         self.assertRaisesRegex(RuntimeError, reason, hook.run)
@@ -102,35 +90,41 @@ class HookWithoutMemberList(unittest.TestCase):
         self.refuses(self.hook([3], "corp.test", clusterDomain="corp.test"), "would be deleted")
 
     def test_refuses_whatever_dns_says_if_helm_sees_a_larger_cluster(self):
-        self.refuses(self.hook([], cluster=chart_test.servers(5)), "ca.crt")
+        self.refuses(self.hook([], cluster=servers(5)), "ca.crt")
 
     def test_refuses_with_a_wrong_domain(self):
         self.refuses(self.hook(range(5), "corp.test"), "set clusterDomain")
 
     def test_refuses_if_one_lookup_fails(self):
-        hook = self.hook(range(3))
-        dns.names[f"anchor-4.{PEERS}"] = SERVFAIL
+        listener = socket.socket(type=socket.SOCK_DGRAM)
+        listener.bind(("127.0.0.1", 5353))
+        threading.Thread(target=answer_with_servfail, args=[listener], daemon=True).start()
+        hook = self.hook(range(3), dns_options=[f"--server=/anchor-4.{PEERS}/127.0.0.1#5353"])
         self.refuses(hook, "cannot look up anchor-4")
 
     def test_refuses_without_dns(self):
         hook = self.hook(range(3))
-        (hook.root / "etc/resolv.conf").write_text("nameserver 127.0.0.1\n")
+        hook.namespace.dns.stop()
         self.refuses(hook, "cannot look up")
 
     def test_refuses_without_nslookup(self):
-        aside = (PROGRAMS / "nslookup").rename("/run/nslookup")
-        self.addCleanup(aside.rename, PROGRAMS / "nslookup")
+        aside = (IMAGE / "nslookup").rename("/run/nslookup")
+        self.addCleanup(aside.rename, IMAGE / "nslookup")
         self.refuses(self.hook(range(3)), "cannot look up.*not found")
 
 
 class PrivateS3(FailingS3):
+    def __init__(self, host):
+        self.host = host
+        super().__init__()
+
     def server_bind(self):
-        secret = issue(commonName="s3", ipAddresses=[HOST], usages=["server auth"])
+        secret = issue(commonName="s3", ipAddresses=[self.host], usages=["server auth"])
         Path("/run/s3.pem").write_text(secret["tls.crt"] + secret["tls.key"])
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain("/run/s3.pem")
         self.socket = context.wrap_socket(self.socket, server_side=True)
-        self.server_address = (HOST, 0)
+        self.server_address = (self.host, 0)
         super().server_bind()
 
 
@@ -138,7 +132,8 @@ class CertManager(unittest.TestCase):
     """Servers that require client certificates, with access control."""
 
     def setUp(self):
-        s3 = self.enterContext(PrivateS3())
+        self.namespace = self.enterContext(Namespace())
+        s3 = self.enterContext(PrivateS3(self.namespace.gateway))
         variables = dict.fromkeys(("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"), "test")
         variables["AWS_CA_BUNDLE"] = "/etc/s3/ca.crt"
         values = {
@@ -150,12 +145,18 @@ class CertManager(unittest.TestCase):
             },
             "extraArgs": ["--tls-client-auth=require"],
             "extraEnv": [{"name": "ANCHOR_LISTEN_METRICS_URLS", "value": "https://0.0.0.0:2381"}],
-            "extraVolumes": [{"name": "root", "secret": {"secretName": "root"}}],
-            "extraVolumeMounts": [{"name": "root", "mountPath": "/etc/root"}],
+            "extraVolumes": [
+                {"name": "root", "secret": {"secretName": "root"}},
+                {"name": "scratch", "emptyDir": {}},
+            ],
+            "extraVolumeMounts": [
+                {"name": "root", "mountPath": "/etc/root"},
+                {"name": "scratch", "mountPath": "/scratch"},
+            ],
             "resize": {"tlsSecretName": "operate"},
             "backup": {
                 "target": "s3",
-                "s3": {"url": f"s3://bucket/anchor?endpoint=https://{HOST}:{s3.server_port}"},
+                "s3": {"url": f"s3://bucket/anchor?endpoint=https://{s3.host}:{s3.server_port}"},
                 "tlsSecretName": "backup",
                 "extraEnv": [{"name": name, "value": value} for name, value in variables.items()],
                 "extraVolumes": [{"name": "s3", "secret": {"secretName": "s3"}}],
@@ -163,30 +164,33 @@ class CertManager(unittest.TestCase):
             },
         }
         self.objects = render(values)
-        users = ("root", "operate", "backup")
-        self.secrets = {user: issue(commonName=user, usages=["client auth"]) for user in users}
+        self.secrets = self.namespace.secrets
+        for user in "root", "operate", "backup":
+            self.secrets[user] = issue(commonName=user, usages=["client auth"])
         self.secrets["s3"] = {"ca.crt": self.secrets["root"]["ca.crt"]}
         self.secrets["anchor-backup-key"] = {"key": os.urandom(32).hex()}
         self.servers = []
-        dns.names = {PEERS: []}
+
+    def run(self, result):
+        problems = len(result.errors + result.failures)
+        super().run(result)
+        if len(result.errors + result.failures) > problems:
+            print(self.namespace.logs())
 
     def certify(self, numbers):
         for number in numbers:
             spec = self.objects[f"Certificate/anchor-{number}"]["spec"]
             self.secrets[spec["secretName"]] = issue(**spec)
 
-    def start(self, workload, name):
-        pod = pod_of(self.objects[workload], self.secrets, name)
-        pod.start()
-        self.addCleanup(pod.stop)
-        return pod
+    def pod_of(self, workload, name="pod"):
+        return Pod(self.namespace, self.objects[workload], name)
 
     def start_servers(self, numbers):
-        for number in numbers:
-            pod = self.start("StatefulSet/anchor", f"anchor-{number}")
-            dns.names[f"anchor-{number}.{PEERS}"] = [pod.address]
-            dns.names[PEERS].append(pod.address)
-            self.servers.append(pod)
+        pods = [self.pod_of("StatefulSet/anchor", f"anchor-{number}") for number in numbers]
+        self.servers += pods
+        self.namespace.publish(self.objects["Service/anchor-peers"], self.servers)
+        for pod in pods:
+            pod.start()
 
     def ctl(self, *words):
         files = ("--tls-cert=/etc/root/tls.crt", "--tls-key=/etc/root/tls.key")
@@ -196,14 +200,17 @@ class CertManager(unittest.TestCase):
         members = json.loads(self.ctl("member", "list", "--output=json"))["members"]
         return sum(not each["learner"] for each in members)
 
+    def await_voters(self, count):
+        eventually(f"there are {count} voters", lambda: self.voters() == count)
+
     def create_cluster(self):
         self.certify(range(3))
         self.start_servers([0])
-        eventually(lambda: self.servers[0].probe("startup"))
-        self.assertRaisesRegex(RuntimeError, "503", self.servers[0].probe, "readiness")
+        self.servers[0].await_alive()
+        self.assertFalse(self.servers[0].probe("readiness"))
         self.start_servers([1, 2])
         for pod in self.servers:
-            eventually(lambda: pod.probe("readiness"))
+            pod.await_ready()
         self.ctl("user", "add", "root", "--role=root")
         for right in ("operate", "backup"):
             self.ctl("role", "set", right, f"--{right}")
@@ -218,45 +225,41 @@ class CertManager(unittest.TestCase):
 
     def back_up(self):
         self.ctl("put", "greeting", "hello")
-        agent = self.start("Deployment/anchor-backup", "agent")
-        eventually(pod_of(self.objects["CronJob/anchor-backup-verify"], self.secrets).run)
+        agent = self.pod_of("Deployment/anchor-backup")
+        agent.start()
+        eventually("the backup is verified", self.pod_of("CronJob/anchor-backup-verify").run)
         files = (agent.root / "etc/anchor/tls").rglob("*.*")
         self.assertEqual({each.read_text() for each in files}, {self.secrets["s3"]["ca.crt"]})
 
     def renew(self):
         self.certify([0])
         pod, renewed = self.servers[0], self.secrets["anchor-0-tls"]["tls.crt"]
-        pod.update_volumes(self.secrets)
-        pod.process.send_signal(signal.SIGHUP)
-        eventually(lambda: ssl.get_server_certificate((pod.address, 8001)) == renewed)
+        pod.update_secrets()
+        pod.daemon.process.send_signal(signal.SIGHUP)
+        port = pod.address, 8001
+        eventually("the certificate is new", lambda: ssl.get_server_certificate(port) == renewed)
 
     def grow_and_shrink(self):
         self.certify([3, 4])
         self.start_servers([3, 4])
-        eventually(lambda: self.voters() == 5)
-        job = self.objects["Job/anchor-resize"]
+        self.await_voters(5)
+        allowed = self.secrets["operate"]
         stranger = issue(commonName="stranger", usages=["client auth"])
         for secret, reason in (stranger, "would be deleted"), (self.secrets["backup"], "operate"):
-            hook = pod_of(job, self.secrets | {"operate": secret})
-            self.assertRaisesRegex(RuntimeError, reason, hook.run)
+            self.secrets["operate"] = secret
+            self.assertRaisesRegex(RuntimeError, reason, self.pod_of("Job/anchor-resize").run)
         self.assertEqual(self.voters(), 5)
-        pod_of(job, self.secrets).run()
-        eventually(lambda: self.voters() == 3)
+        self.secrets["operate"] = allowed
+        self.pod_of("Job/anchor-resize").run()
+        self.await_voters(3)
 
     def lose_quorum(self):
         survivor, *others = self.servers
-        eventually(lambda: survivor.probe("readiness"))
+        survivor.await_ready()
         for pod in others:
-            pod.stop()
-
-        def is_unready():
-            try:
-                return not survivor.probe("readiness")
-            except RuntimeError as error:
-                return "503" in str(error)
-
-        eventually(is_unready)
-        survivor.probe("liveness")
+            pod.daemon.stop()
+        eventually("a pod without quorum is unready", lambda: not survivor.probe("readiness"))
+        self.assertTrue(survivor.probe("liveness"))
 
     def test_cluster_is_probed_backed_up_and_resized(self):
         self.create_cluster()
@@ -269,26 +272,26 @@ class CertManager(unittest.TestCase):
     def test_restore_in_place_serves_only_when_the_old_servers_have_stopped(self):
         self.create_cluster()
         self.ctl("put", "greeting", "saved")
-        self.ctl("snapshot", "save", "/run/snapshot")
+        self.ctl("snapshot", "save", "/scratch/snapshot")
         self.ctl("put", "greeting", "later")
         first, *others = self.servers
 
         def empty(pod):
-            pod.stop()
-            shutil.rmtree(pod.root / "var/lib/anchor")
+            pod.daemon.stop()
+            run("find", pod.volume("data"), "-mindepth", "1", "-delete")
 
         empty(first)
         member = ("--id=anchor-0", f"--advertise=anchor-0.{PEERS}:9001")
-        self.ctl("snapshot", "restore", "/run/snapshot", "--dir=/var/lib/anchor", *member)
+        self.ctl("snapshot", "restore", "/scratch/snapshot", "--dir=/var/lib/anchor", *member)
         first.start()
-        self.assertEqual(first.process.wait(60), 11)
+        self.assertEqual(first.daemon.process.wait(60), 11)
         for pod in others:
-            eventually(lambda: pod.probe("readiness"))
+            pod.await_ready()
         for pod in others:
             empty(pod)
         for pod in self.servers:
             pod.start()
-        eventually(lambda: self.voters() == 3)
+        self.await_voters(3)
         self.assertEqual(self.ctl("get", "greeting").strip(), "saved")
 
     def test_servers_and_hook_work_while_only_one_secret_has_the_new_key_of_the_ca(self):
@@ -297,15 +300,12 @@ class CertManager(unittest.TestCase):
         self.certify([0])
         self.start_servers(range(3))
         for pod in self.servers:
-            eventually(lambda: pod.probe("readiness"))
-        hook = pod_of(self.objects["Job/anchor-resize"], self.secrets)
+            pod.await_ready()
+        hook = self.pod_of("Job/anchor-resize")
         for number in range(3):
             hook.run("anchorctl", f"--endpoints=anchor-{number}.{PEERS}:8001", "member", "list")
 
 
 if __name__ == "__main__":
-    if os.getpid() != 1:
-        os.environ["PATH"] += ":/usr/sbin"
-        isolate = "unshare --map-root-user --net --mount --pid --mount-proc --kill-child".split()
-        os.execvp("unshare", [*isolate, sys.executable, "-B", *sys.argv])
+    isolate(os.environ["PROGRAMS"])
     unittest.main()
