@@ -1,7 +1,7 @@
 // Runs real servers, each in a network namespace of its own, under kills, pauses, partitions of
 // every kind, a bad network, slow disks, transfers of leadership and changes of the members. The
 // histories of clients, watchers and holders of leases and locks are checked from outside. ./dev
-// chaos MINUTES builds and runs this program.
+// check chaos MINUTES builds and runs this program.
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
@@ -51,7 +51,7 @@ class Run {
         wire_(options.servers + 1, options.seed),
         cluster_(options.directory),
         nemesis_(wire_, cluster_.nodes(), options.seed) {
-    const Host& here = wire_.host(options_.servers);
+    const relay::Host& here = wire_.host(options_.servers);
     here.enter();
     if (options_.slow_links) slow_links_down();
     std::vector<cluster::Endpoint> endpoints;
@@ -121,8 +121,8 @@ class Run {
     std::mt19937_64 random(options_.seed);
     for (std::size_t one = 0; one < options_.servers; ++one) {
       for (std::size_t other = 0; other < one; ++other) {
-        const Speed speed{kRoundTrips.at(random() % kRoundTrips.size()) / 2,
-                          kMegabits.at(random() % kMegabits.size())};
+        const relay::Speed speed{kRoundTrips.at(random() % kRoundTrips.size()) / 2,
+                                 kMegabits.at(random() % kMegabits.size())};
         wire_.set_speed(one, other, speed);
         wire_.set_speed(other, one, speed);
       }
@@ -209,7 +209,7 @@ class Run {
   }
 
   const Options options_;
-  Wire wire_;
+  relay::Wire wire_;
   cluster::Cluster cluster_;
   Nemesis nemesis_;
   std::optional<Clients> clients_;
@@ -235,7 +235,7 @@ int main(int argc, char** argv) {
   app.add_option("--dir", options.directory, "directory for data and logs; its content is deleted")
       ->capture_default_str();
   CLI11_PARSE(app, argc, argv);
-  if (!may_make_hosts()) {
+  if (!anchor::relay::may_make_hosts()) {
     std::cout << "skipped: this test needs /dev/net/tun, and root or a user namespace\n";
     return kSkipped;
   }

@@ -1,19 +1,16 @@
 #include <gtest/gtest.h>
-#include <poll.h>
 #include <unistd.h>
 
-#include <array>
-#include <atomic>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <thread>
 #include <vector>
 
-#include "tests/chaos/host.h"
 #include "tests/cluster/harness/eventually.h"
 #include "tests/cluster/harness/http_client.h"
 #include "tests/cluster/harness/process.h"
 #include "tests/io/temporary_directory.h"
+#include "tests/relay/wire.h"
 
 // Clients whose machine loses power or its network: no packet closes their connections.
 namespace anchor::cluster::lost_power_test {
@@ -21,50 +18,21 @@ namespace {
 
 using io::HttpMethod;
 
-// Carries packets between two hosts until it is cut.
-class Cable {
- public:
-  Cable(const chaos::Host& a, const chaos::Host& b) : wires_{a.wire(), b.wire()} {
-    thread_ = std::thread([this] { run(); });
-  }
-  ~Cable() {
-    stopping_ = true;
-    thread_.join();
-  }
-  void cut() { cut_ = true; }
-
- private:
-  void run() {
-    std::array<char, 1 << 14> packet{};
-    while (!stopping_) {
-      std::array<pollfd, 2> readable{{{wires_[0], POLLIN, 0}, {wires_[1], POLLIN, 0}}};
-      ::poll(readable.data(), readable.size(), 50);
-      for (const std::size_t from : {0, 1}) {
-        const ssize_t size = ::read(wires_[from], packet.data(), packet.size());
-        if (size <= 0 || cut_) continue;
-        // Packets that do not fit are lost, as on a real cable.
-        static_cast<void>(::write(wires_[1 - from], packet.data(), static_cast<std::size_t>(size)));
-      }
-    }
-  }
-
-  const std::array<int, 2> wires_;
-  std::atomic<bool> cut_ = false;
-  std::atomic<bool> stopping_ = false;
-  std::thread thread_;
-};
+void cut(relay::Wire& wire) {
+  wire.set_link(0, 1, {.cut = true});
+  wire.set_link(1, 0, {.cut = true});
+}
 
 class LostPower : public testing::Test {
  protected:
   void SetUp() override {
-    if (::geteuid() != 0 || !chaos::may_make_hosts()) GTEST_SKIP() << "requires root for networks";
+    if (::geteuid() != 0 || !relay::may_make_hosts()) GTEST_SKIP() << "requires root for networks";
   }
 
   // Runs `test` on the server's machine, whose ports cannot be reached from this machine.
-  void run(void (*test)(Cable& cable, const chaos::Host& other)) {
-    const chaos::Host machine(1);
-    const chaos::Host other(2);
-    Cable cable(machine, other);
+  void run(void (*test)(relay::Wire& wire, const relay::Host& other)) {
+    relay::Wire wire(2, /*seed=*/0);
+    const relay::Host& machine = wire.host(0);
     const io::TemporaryDirectory temporary;
     const Process server({"--id", "n1", "--dir", temporary.path_of("n1"), "--port", "9001",
                           "--http-port", "8001", "--http-listen", "0.0.0.0", "--http-advertise",
@@ -74,12 +42,12 @@ class LostPower : public testing::Test {
     std::thread([&] {
       machine.enter();
       ASSERT_TRUE(eventually([] { return is_ready(HttpClient(8001)); }));
-      test(cable, other);
+      test(wire, wire.host(1));
     }).join();
   }
 
   // Sends a request from the other machine, and does not wait for the answer.
-  static HttpClient ask_from(const chaos::Host& other, HttpMethod method,
+  static HttpClient ask_from(const relay::Host& other, HttpMethod method,
                              const std::string& target) {
     HttpClient client(Endpoint{.port = 8001, .address = "10.77.0.1"});
     std::thread([&] {
@@ -99,22 +67,22 @@ class LostPower : public testing::Test {
 };
 
 TEST_F(LostPower, WaitingClientIsRemovedFromLockQueue) {
-  run([](Cable& cable, const chaos::Host& other) {
+  run([](relay::Wire& wire, const relay::Host& other) {
     ASSERT_EQ(HttpClient(8001).request(HttpMethod::kPost, "/lock/a?ttl=1h")->status, 200);
     const HttpClient waiter = ask_from(other, HttpMethod::kPost, "/lock/a?ttl=1h&wait=1h");
     ASSERT_TRUE(eventually([] { return count_in_line() == 2; }));
-    cable.cut();
+    cut(wire);
     EXPECT_TRUE(eventually([] { return count_in_line() == 1; }));
   });
 }
 
 // The lock becomes free before the server knows that the first client in the queue is gone.
 TEST_F(LostPower, LockGoesToNextClientThatIsConnected) {
-  run([](Cable& cable, const chaos::Host& other) {
+  run([](relay::Wire& wire, const relay::Host& other) {
     ASSERT_EQ(HttpClient(8001).request(HttpMethod::kPost, "/lock/a?ttl=10s")->status, 200);
     const HttpClient waiter = ask_from(other, HttpMethod::kPost, "/lock/a?ttl=1h&wait=1h");
     ASSERT_TRUE(eventually([] { return count_in_line() == 2; }));
-    cable.cut();
+    cut(wire);
     const auto next = HttpClient(8001).request(HttpMethod::kPost, "/lock/a?ttl=1h&wait=1h");
     ASSERT_TRUE(next) << next.error().message;
     EXPECT_EQ(next->status, 200) << next->body;
@@ -124,10 +92,10 @@ TEST_F(LostPower, LockGoesToNextClientThatIsConnected) {
 // An unacknowledged event or heartbeat is always in flight, and the kernel sends no probes
 // meanwhile.
 TEST_F(LostPower, WatchEnds) {
-  run([](Cable& cable, const chaos::Host& other) {
+  run([](relay::Wire& wire, const relay::Host& other) {
     const HttpClient watcher = ask_from(other, HttpMethod::kGet, "/watch?key=a");
     ASSERT_TRUE(eventually([] { return has_watchers(1); }));
-    cable.cut();
+    cut(wire);
     ASSERT_EQ(HttpClient(8001).put("/kv/a", "unheard")->status, 200);
     EXPECT_TRUE(eventually([] { return has_watchers(0); }));
   });
