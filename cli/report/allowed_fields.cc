@@ -4,27 +4,13 @@
 #include <array>
 #include <ranges>
 
+#include "io/monitor/answers.h"
 #include "io/record/option_privacy.h"
 
 namespace anchor::cli {
 namespace {
 
-// Spaces separate the names in these lists. The digest and the sizes of compressed values are not
-// listed, because they could confirm a guessed value.
-constexpr std::string_view kStatusNumbers =
-    "term commit_index applied_index revision state_trusted history_contradicts short_of_disk "
-    "short_of_memory slow_disk fsync_p99_us commit_p99_us leader_priority keys store_bytes "
-    "quota_bytes uptime_ms boot peers.connected peers.reachable peers.round_trip_us "
-    "peers.match_index peers.last_contact_ms peers.replication.in_flight "
-    "timing.configured_timeout_ms timing.election_timeout_ms timing.vote_wait_ms "
-    "timing.loop_lag_us timing.starved timing.recent_elections writes.count writes.p50_us "
-    "writes.p99_us reads.count reads.p50_us reads.p99_us scrub.passes scrub.findings "
-    "repairs.recent repairs.only_doubts backups.age_ms backups.age_limit_ms backups.behind "
-    "backups.restorable backups.report_age_ms tls.transition";
-constexpr std::string_view kStatusNames =
-    "node_id leader_id cluster_id version build_commit peers.id no_leader.missing_votes";
-constexpr std::string_view kStatusWords =
-    "role peers.role peers.replication.state diagnosis.health";
+// Spaces separate the names in these lists.
 constexpr std::string_view kEventKinds =
     "state_differs history_contradicts disk_nearly_full quorum_short_of_disk memory_nearly_full "
     "quorum_short_of_memory log_damaged disk_damaged commit_unconfirmed files_vanished "
@@ -63,14 +49,25 @@ bool is_in_list(std::string_view list, std::string_view name) {
   return false;
 }
 
+const std::vector<io::SharedField>& status_fields() {
+  static const auto kFields = [] {
+    std::vector<io::SharedField> fields = monitor::shared_status_fields();
+    fields.push_back({"diagnosis.health", io::Shared::kWord});
+    return fields;
+  }();
+  return kFields;
+}
+
 // Returns null if nothing at this path is allowed.
 io::Json allowed_status_part(const io::Json& value, const std::string& path, int depth) {
   constexpr int kDeepest = 4;
-  if (value.is_string()) {
-    if (is_in_list(kStatusWords, path)) return allowed_word(value.get<std::string>());
-    return is_in_list(kStatusNames, path) ? value : io::Json();
+  if (value.is_primitive()) {
+    const auto field = std::ranges::find(status_fields(), path, &io::SharedField::path);
+    if (field == status_fields().end() || value.is_string() == (field->as == io::Shared::kNumber))
+      return nullptr;
+    return field->as == io::Shared::kWord ? io::Json(allowed_word(value.get<std::string>()))
+                                          : value;
   }
-  if (value.is_primitive()) return is_in_list(kStatusNumbers, path) ? value : io::Json();
   io::Json kept;
   if (depth == kDeepest) return kept;
   for (const auto& [name, child] : value.items()) {
@@ -148,9 +145,9 @@ bool is_allowed_series(std::string_view series) {
 
 std::vector<std::string_view> allowed_names() {
   std::vector<std::string_view> names;
-  for (const std::string_view list :
-       {kStatusNumbers, kStatusNames, kStatusWords, kEventKinds, kEventNumbers,
-        record::kOptionValues, record::kOptionPresence, kMetricNames, kMetricLabels}) {
+  for (const io::SharedField& field : status_fields()) names.emplace_back(field.path);
+  for (const std::string_view list : {kEventKinds, kEventNumbers, record::kOptionValues,
+                                      record::kOptionPresence, kMetricNames, kMetricLabels}) {
     for (const auto name : std::views::split(list, ' '))
       names.emplace_back(name.begin(), name.end());
   }

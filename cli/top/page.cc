@@ -98,10 +98,9 @@ void add_dump(Lines& lines, std::string_view bytes) {
   }
 }
 
-void add_requests(Lines& lines, const char* name, const std::optional<Requests>& requests) {
-  if (!requests) return;
-  lines.fact(name, grouped(requests->count) + ", p50 " + latency(requests->p50_us) + ", p99 " +
-                       latency(requests->p99_us));
+void add_requests(Lines& lines, const char* name, const Requests& requests) {
+  lines.fact(name, grouped(requests.count) + ", p50 " + latency(requests.p50_us) + ", p99 " +
+                       latency(requests.p99_us));
 }
 
 void describe_node(Lines& lines, const Model& model) {
@@ -124,7 +123,7 @@ void describe_node(Lines& lines, const Model& model) {
   lines.fact("digest", status.digest);
   lines.fact("version", status.version);
   if (!status.build_commit.empty()) lines.fact("build commit", status.build_commit);
-  lines.fact("cluster", status.cluster_id);
+  lines.fact("cluster", status.cluster());
   lines.fact("fsync p99", latency(status.fsync_p99_us));
   if (status.timing) {
     lines.fact("election timeout", latency(status.timing->election_timeout_ms * 1000));
@@ -132,14 +131,12 @@ void describe_node(Lines& lines, const Model& model) {
   }
   add_requests(lines, "writes", status.writes);
   add_requests(lines, "reads", status.reads);
-  if (status.uptime_ms) {
-    lines.fact("up", span_of_time(std::chrono::milliseconds(*status.uptime_ms)));
-  }
-  if (status.keys) lines.fact("keys", grouped(*status.keys));
-  if (status.store_bytes) lines.fact("store", amount(*status.store_bytes));
+  lines.fact("up", span_of_time(std::chrono::milliseconds(status.uptime_ms)));
+  lines.fact("keys", grouped(status.keys));
+  lines.fact("store", amount(status.store_bytes));
   if (status.is_compressed())
-    lines.fact("stored as", stored_amount(*status.stored_bytes, *status.store_bytes));
-  if (status.quota_bytes) lines.fact("quota", amount(*status.quota_bytes));
+    lines.fact("stored as", stored_amount(status.stored_bytes, status.store_bytes));
+  lines.fact("quota", amount(status.quota_bytes));
 }
 
 void describe_event(Lines& lines, const Model& model) {

@@ -173,7 +173,7 @@ void Poller::ask_members(const std::string& endpoint) {
 void Poller::ask_events(const std::string& endpoint) {
   const auto& nodes = model_.cluster.nodes();
   const auto node = std::ranges::find(nodes, endpoint, &Node::endpoint);
-  if (node == nodes.end() || !node->tells_events) return end(endpoint);
+  if (node == nodes.end()) return end(endpoint);
   const std::string target = "/events?from=" + std::to_string(node->next_event);
   get(endpoint, target, [this, endpoint](const HttpExchanges::Answer& answer) {
     auto events = answer ? parse_events(answer->body) : std::nullopt;
@@ -183,8 +183,6 @@ void Poller::ask_events(const std::string& endpoint) {
         event.fields = monitor::with_size_units(event.fields);
       }
       model_.cluster.take(endpoint, std::move(*events));
-    } else if (answer) {
-      model_.cluster.take_no_events(endpoint);
     }
     end(endpoint);
   });

@@ -115,7 +115,7 @@ std::string time_of_day(WallTime wall) {
 std::string cluster_name(const Cluster& cluster) {
   constexpr std::size_t kEnough = 8;
   for (const Node& node : cluster.nodes()) {
-    if (node.status && !node.status->cluster_id.empty()) {
+    if (node.status && !node.status->cluster().empty()) {
       return node.status->cluster_id.substr(0, kEnough) + " ";
     }
   }

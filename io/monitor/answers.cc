@@ -5,15 +5,179 @@
 
 #include "core/base/released_texts.h"
 #include "core/base/text.h"
-#include "io/text/json_bytes.h"
-#include "io/text/json_fields.h"
+#include "io/text/json_rows.h"
 
 namespace anchor::monitor {
-namespace {
 
+using io::Is;
 using io::Json;
 using io::list_in;
+using io::number_in;
 using io::text_in;
+
+// --- The fields ---------------------------------------------------------------------------------
+
+// A file for a bug report contains a field only if its row ends with one of these.
+constexpr io::Shared kSharedNumber = io::Shared::kNumber;
+constexpr io::Shared kSharedName = io::Shared::kName;
+constexpr io::Shared kSharedWord = io::Shared::kWord;
+
+constexpr io::IfEmpty kOmitIfEmpty = io::IfEmpty::kOmit;
+constexpr io::IfEmpty kNullIfEmpty = io::IfEmpty::kNull;
+
+constexpr auto json_words(Role /*any*/) {
+  return std::to_array<std::string_view>({"Leader", "Follower", "Candidate", "Learner"});
+}
+
+// The digest and the sizes of compressed values must not be shared, because they could confirm a
+// guessed value.
+void json_rows(Is<Status> auto& status, auto&& row) {
+  row("node_id", status.id, kSharedName);
+  row("role", status.role, kSharedWord);
+  row("term", status.term, kSharedNumber);
+  row("commit_index", status.commit_index, kSharedNumber);
+  row("applied_index", status.applied_index, kSharedNumber);
+  row("leader_id", status.leader_id, kNullIfEmpty, kSharedName);
+  row("leader_http_address", status.leader_http_address);
+  row("no_leader", status.no_leader, kOmitIfEmpty);
+  row("peers", status.peers);
+  row("replication_lag", status.replication_lag);
+  row("revision", status.revision, kSharedNumber);
+  row("digest", status.digest);
+  row("state_trusted", status.state_trusted, kSharedNumber);
+  row("history_contradicts", status.history_contradicts, kOmitIfEmpty, kSharedNumber);
+  row("short_of_disk", status.short_of_disk, kSharedNumber);
+  row("short_of_memory", status.short_of_memory, kOmitIfEmpty, kSharedNumber);
+  row("write_trouble", status.write_trouble, kOmitIfEmpty);
+  row("overloaded_by", status.overloaded_by, kOmitIfEmpty);
+  row("slow_disk", status.slow_disk, kSharedNumber);
+  row("disk_stall_ms", status.disk_stall_ms, kOmitIfEmpty);
+  row("fsync_p99_us", status.fsync_p99_us, kSharedNumber);
+  row("commit_p99_us", status.commit_p99_us, kSharedNumber);
+  row("timing", status.timing, kOmitIfEmpty);
+  row("leader_priority", status.leader_priority, kOmitIfEmpty, kSharedNumber);
+  row("writes", status.writes);
+  row("reads", status.reads);
+  row("keys", status.keys, kSharedNumber);
+  row("store_bytes", status.store_bytes, kSharedNumber);
+  row("quota_bytes", status.quota_bytes, kSharedNumber);
+  row("stored_bytes", status.stored_bytes);
+  row("memory_holds_bytes", status.memory_holds_bytes);
+  row("uptime_ms", status.uptime_ms, kSharedNumber);
+  row("version", status.version, kSharedName);
+  row("build_commit", status.build_commit, kSharedName);
+  row("cluster_id", status.cluster_id, kSharedName);
+  row("boot", status.boot, kSharedNumber);
+  row("scrub", status.scrub, kOmitIfEmpty);
+  row("takeover", status.takeover, kOmitIfEmpty);
+  row("repairs", status.repairs, kOmitIfEmpty);
+  row("backups", status.backups, kOmitIfEmpty);
+  row("warnings", status.warnings, kOmitIfEmpty);
+  row("tls", status.tls, kOmitIfEmpty);
+}
+
+void json_rows(Is<NoLeader> auto& why, auto&& row) {
+  row("reason", why.reason);
+  row("missing_votes", why.missing_votes, kSharedName);
+}
+
+void json_rows(Is<Peer> auto& peer, auto&& row) {
+  row("id", peer.id, kSharedName);
+  row("address", peer.address);
+  row("http_address", peer.http_address);
+  row("role", peer.role, kSharedWord);
+  row("connected", peer.connected, kSharedNumber);
+  row("reachable", peer.reachable, kSharedNumber);
+  row("blocked", peer.blocked, kOmitIfEmpty);
+  row("round_trip_us", peer.round_trip_us, kSharedNumber);
+  row("match_index", peer.match_index, kSharedNumber);
+  row("last_contact_ms", peer.last_contact_ms, kSharedNumber);
+  row("replication", peer.replication);
+}
+
+void json_rows(Is<Replication> auto& replication, auto&& row) {
+  row("state", replication.state, kSharedWord);
+  row("in_flight", replication.in_flight, kSharedNumber);
+  row("sent_bytes", replication.sent_bytes);
+  row("total_bytes", replication.total_bytes);
+}
+
+void json_rows(Is<Timing> auto& timing, auto&& row) {
+  row("configured_timeout_ms", timing.configured_timeout_ms, kSharedNumber);
+  row("election_timeout_ms", timing.election_timeout_ms, kSharedNumber);
+  row("vote_wait_ms", timing.vote_wait_ms, kSharedNumber);
+  row("loop_lag_us", timing.loop_lag_us, kSharedNumber);
+  row("starved", timing.starved, kSharedNumber);
+  row("recent_elections", timing.recent_elections, kSharedNumber);
+}
+
+void json_rows(Is<Requests> auto& requests, auto&& row) {
+  row("count", requests.count, kSharedNumber);
+  row("p50_us", requests.p50_us, kSharedNumber);
+  row("p99_us", requests.p99_us, kSharedNumber);
+}
+
+void json_rows(Is<Scrub> auto& scrub, auto&& row) {
+  row("passes", scrub.passes, kSharedNumber);
+  row("read_bytes", scrub.read_bytes);
+  row("findings", scrub.findings, kSharedNumber);
+  row("progress", scrub.progress);
+}
+
+void json_rows(Is<Repairs> auto& repairs, auto&& row) {
+  row("ongoing", repairs.ongoing);
+  row("recent", repairs.recent, kSharedNumber);
+  row("last", repairs.last);
+  row("only_doubts", repairs.only_doubts, kOmitIfEmpty, kSharedNumber);
+}
+
+void json_rows(Is<Backup> auto& backup, auto&& row) {
+  row("target", backup.target);
+  row("age_ms", backup.age_ms, kSharedNumber);
+  row("age_limit_ms", backup.age_limit_ms, kSharedNumber);
+  row("behind", backup.is_behind(), kSharedNumber);
+  row("restorable", backup.restorable, kSharedNumber);
+  row("report_age_ms", backup.report_age_ms, kSharedNumber);
+}
+
+void json_rows(Is<Warning> auto& warning, auto&& row) {
+  row("text", warning.text);
+  row("next", warning.next);
+  row("chosen", warning.chosen);
+}
+
+void json_rows(Is<Tls> auto& tls, auto&& row) {
+  row("transition", tls.transition, kSharedNumber);
+  row("plain_peers", tls.plain_peers);
+  row("plain_clients", tls.plain_clients);
+}
+
+void json_rows(Is<Members> auto& members, auto&& row) {
+  row("cluster_id", members.cluster_id);
+  row("members", members.members);
+  row("change", members.change);
+  row("old_voters", members.old_voters, kOmitIfEmpty);
+  row("new_voters", members.new_voters, kOmitIfEmpty);
+}
+
+void json_rows(Is<Member> auto& member, auto&& row) {
+  row("id", member.id);
+  row("address", member.address);
+  row("http_address", member.http_address);
+  row("learner", member.learner);
+  row("leader", member.leader);
+}
+
+void json_rows(Is<Change> auto& change, auto&& row) {
+  row("kind", change.kind);
+  row("phase", change.phase);
+  row("id", change.id, kNullIfEmpty);
+  row("progress", change.progress);
+}
+
+// --- Writing and reading ------------------------------------------------------------------------
+
+namespace {
 
 // Drops deeply nested values, because copying or printing them could overflow the stack.
 Json parsed(std::string_view text) {
@@ -21,81 +185,11 @@ Json parsed(std::string_view text) {
   return Json::parse(text, shallow, /*allow_exceptions=*/false);
 }
 
-// Returns nullopt if the field is missing, as in replies of older nodes.
-std::optional<std::uint64_t> number_if_any(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  if (found == object.end() || !found->is_number_unsigned()) return std::nullopt;
-  return found->get<std::uint64_t>();
-}
-
 template <typename Take>
 void each_in(const Json& object, const char* name, Take take) {
   for (const Json& element : list_in(object, name)) {
     if (element.is_object()) take(element);
   }
-}
-
-std::optional<Requests> requests_in(const Json& object, const char* name) {
-  const auto found = object.find(name);
-  if (found == object.end() || !found->is_object()) return std::nullopt;
-  const auto count = number_if_any(*found, "count");
-  if (!count) return std::nullopt;
-  return Requests{*count, number_if_any(*found, "p50_us").value_or(0),
-                  number_if_any(*found, "p99_us").value_or(0)};
-}
-
-Peer peer_of(const Json& json) {
-  Peer peer{.id = text_in(json, "id"),
-            .http_address = text_in(json, "http_address"),
-            .role = text_in(json, "role"),
-            .match_index = number_if_any(json, "match_index"),
-            .last_contact_ms = number_if_any(json, "last_contact_ms"),
-            .connected = json.value("connected", Json()) != Json(false)};
-  peer.reachable = peer.connected && json.value("reachable", Json()) != Json(false);
-  peer.blocked = json.value("blocked", Json()) == Json(true);
-  peer.round_trip_us = number_if_any(json, "round_trip_us");
-  const auto found = json.find("replication");
-  if (found != json.end() && found->is_object()) {
-    peer.replication = Replication{.state = text_in(*found, "state"),
-                                   .in_flight = number_if_any(*found, "in_flight").value_or(0),
-                                   .sent_bytes = number_if_any(*found, "sent_bytes").value_or(0),
-                                   .total_bytes = number_if_any(*found, "total_bytes").value_or(0)};
-  }
-  return peer;
-}
-
-std::optional<Timing> timing_in(const Json& status) {
-  const auto found = status.find("timing");
-  if (found == status.end() || !found->is_object()) return std::nullopt;
-  const auto number = [&](const char* name) {
-    return std::min<std::uint64_t>(io::number_in(*found, name), UINT32_MAX);
-  };
-  return Timing{.configured_timeout_ms = number("configured_timeout_ms"),
-                .election_timeout_ms = number("election_timeout_ms"),
-                .vote_wait_ms = number("vote_wait_ms"),
-                .loop_lag_us = number("loop_lag_us"),
-                .starved = found->value("starved", Json()) == Json(true),
-                .recent_elections = number("recent_elections")};
-}
-
-Backup backup_of(const Json& json) {
-  // Larger numbers would overflow a Duration.
-  const auto ms = [&](const char* name) {
-    return std::min(io::number_in(json, name), io::kLastNumber);
-  };
-  return {.target = text_in(json, "target"),
-          .age_ms = ms("age_ms"),
-          .age_limit_ms = ms("age_limit_ms"),
-          .report_age_ms = ms("report_age_ms"),
-          .restorable = json.value("restorable", Json()) == Json(true)};
-}
-
-std::vector<std::string> texts_in(const Json& object, const char* name) {
-  std::vector<std::string> texts;
-  for (const Json& element : list_in(object, name)) {
-    if (element.is_string()) texts.push_back(element.get<std::string>());
-  }
-  return texts;
 }
 
 // Returns the fields of an event that have no member in Event, as text.
@@ -112,6 +206,10 @@ std::string other_fields(const Json& event) {
 
 }  // namespace
 
+std::string_view name_of(Role role) {
+  return json_words(role).at(std::to_underlying(role));
+}
+
 const Peer* Status::peer(std::string_view peer_id) const {
   const auto found = std::ranges::find(peers, peer_id, &Peer::id);
   return found == peers.end() ? nullptr : &*found;
@@ -126,83 +224,34 @@ bool is_no_cluster(std::string_view cluster_id) {
   return cluster_id == "0000000000000000";
 }
 
+Json status_json(const Status& status) {
+  return io::to_json_value(status);
+}
+
+Json members_json(const Members& members) {
+  return io::to_json_value(members);
+}
+
+Json backups_json(const std::vector<Backup>& backups) {
+  return io::to_json_value(backups);
+}
+
+std::vector<io::SharedField> shared_status_fields() {
+  std::vector<io::SharedField> fields;
+  io::add_shared_fields<Status>("", fields);
+  return fields;
+}
+
 std::optional<Status> parse_status(std::string_view text) {
-  const Json json = parsed(text);
-  if (!json.is_object() || text_in(json, "node_id").empty()) return std::nullopt;
-  const auto number = [&](const char* name) { return number_if_any(json, name).value_or(0); };
-  Status status{.id = text_in(json, "node_id"),
-                .role = text_in(json, "role"),
-                .term = number("term"),
-                .commit_index = number("commit_index"),
-                .applied_index = number("applied_index"),
-                .revision = number("revision"),
-                .digest = text_in(json, "digest"),
-                .leader_id = text_in(json, "leader_id"),
-                .version = text_in(json, "version"),
-                .build_commit = text_in(json, "build_commit"),
-                .cluster_id = text_in(json, "cluster_id"),
-                .boot = number("boot"),
-                .fsync_p99_us = number("fsync_p99_us"),
-                .writes = requests_in(json, "writes"),
-                .reads = requests_in(json, "reads"),
-                .commit_p99_us = number_if_any(json, "commit_p99_us"),
-                .uptime_ms = number_if_any(json, "uptime_ms"),
-                .keys = number_if_any(json, "keys"),
-                .store_bytes = number_if_any(json, "store_bytes"),
-                .quota_bytes = number_if_any(json, "quota_bytes"),
-                .stored_bytes = number_if_any(json, "stored_bytes"),
-                .memory_holds_bytes = number_if_any(json, "memory_holds_bytes"),
-                .short_of_disk = json.value("short_of_disk", Json()) == Json(true),
-                .short_of_memory = json.value("short_of_memory", Json()) == Json(true),
-                .write_trouble = text_in(json, "write_trouble"),
-                .state_trusted = json.value("state_trusted", Json()) != Json(false),
-                .history_contradicts = json.value("history_contradicts", Json()) == Json(true),
-                .slow_disk = json.value("slow_disk", Json()) == Json(true)};
-  status.timing = timing_in(json);
-  status.disk_stall_ms = number("disk_stall_ms");
-  status.leader_priority = number("leader_priority");
-  status.overloaded_by = text_in(json, "overloaded_by");
-  status.takeover = text_in(json, "takeover");
-  status.has_cluster = !is_no_cluster(status.cluster_id);
-  if (!status.has_cluster) status.cluster_id.clear();
-  each_in(json, "warnings", [&](const Json& warning) {
-    status.warnings.push_back({text_in(warning, "text"), text_in(warning, "next"),
-                               warning.value("chosen", Json()) == Json(true)});
-  });
-  if (const auto repairs = json.find("repairs"); repairs != json.end() && repairs->is_object()) {
-    status.repair = text_in(*repairs, "ongoing");
-    status.only_doubts = repairs->value("only_doubts", Json()) == Json(true);
-  }
-  if (const auto why = json.find("no_leader"); why != json.end()) {
-    status.missing_votes = texts_in(*why, "missing_votes");
-  }
-  each_in(json, "backups", [&](const Json& each) { status.backups.push_back(backup_of(each)); });
-  each_in(json, "peers", [&](const Json& peer) { status.peers.push_back(peer_of(peer)); });
+  Status status;
+  if (!io::read_json_value(parsed(text), status) || status.id.empty()) return std::nullopt;
   return status;
 }
 
 std::optional<Members> parse_members(std::string_view text) {
   const Json json = parsed(text);
-  if (!json.is_object() || !json.contains("members")) return std::nullopt;
-  Members members{.old_voters = texts_in(json, "old_voters"),
-                  .new_voters = texts_in(json, "new_voters"),
-                  .cluster_id = text_in(json, "cluster_id")};
-  each_in(json, "members", [&](const Json& member) {
-    members.members.push_back({.id = text_in(member, "id"),
-                               .address = text_in(member, "address"),
-                               .http_address = text_in(member, "http_address"),
-                               .learner = member.value("learner", Json()) == Json(true)});
-  });
-  const auto change = json.find("change");
-  if (change != json.end() && change->is_object()) {
-    members.change = Change{.kind = text_in(*change, "kind"),
-                            .phase = text_in(*change, "phase"),
-                            .id = text_in(*change, "id")};
-    const auto progress = change->find("progress");
-    if (progress != change->end() && progress->is_number()) {
-      members.change->progress = progress->get<double>();
-    }
-  }
+  Members members;
+  if (!io::read_json_value(json, members) || !json.contains("members")) return std::nullopt;
   return members;
 }
 
@@ -211,7 +260,7 @@ std::optional<std::vector<Event>> parse_events(std::string_view text) {
   if (!json.is_object() || !json.contains("events")) return std::nullopt;
   std::vector<Event> events;
   each_in(json, "events", [&](const Json& event) {
-    events.push_back({.number = number_if_any(event, "id").value_or(0),
+    events.push_back({.number = number_in(event, "id"),
                       .time = text_in(event, "time"),
                       .level = text_in(event, "level"),
                       .node = text_in(event, "node"),
@@ -224,16 +273,16 @@ std::optional<std::vector<Event>> parse_events(std::string_view text) {
 std::optional<KeyPage> parse_keys(std::string_view text) {
   const Json json = parsed(text);
   if (!json.is_object() || !json.contains("kvs")) return std::nullopt;
-  KeyPage page{.revision = number_if_any(json, "revision").value_or(0),
-               .count = number_if_any(json, "count").value_or(0),
+  KeyPage page{.revision = number_in(json, "revision"),
+               .count = number_in(json, "count"),
                .more = json.value("more", Json()) == Json(true)};
   each_in(json, "kvs", [&](const Json& item) {
     const std::string key = text_in(item, "key");
     page.keys.push_back(
         {.key = item.contains("key_encoding") ? base64_decoded(key).value_or("") : key,
-         .mod_revision = number_if_any(item, "mod_revision").value_or(0),
-         .version = number_if_any(item, "version").value_or(0),
-         .lease = number_if_any(item, "lease").value_or(0)});
+         .mod_revision = number_in(item, "mod_revision"),
+         .version = number_in(item, "version"),
+         .lease = number_in(item, "lease")});
   });
   return page;
 }

@@ -44,17 +44,4 @@ Finding backup_finding(const Backup& backup) {
           "start its agent, or run 'anchorctl backup retire' if this backup is no longer wanted"};
 }
 
-io::Json backups_json(const std::vector<Backup>& backups) {
-  io::Json list = io::Json::array();
-  for (const Backup& backup : backups) {
-    list.push_back({{"target", backup.target},
-                    {"age_ms", backup.age_ms},
-                    {"age_limit_ms", backup.age_limit_ms},
-                    {"behind", backup.is_behind()},
-                    {"restorable", backup.restorable},
-                    {"report_age_ms", backup.report_age_ms}});
-  }
-  return list;
-}
-
 }  // namespace anchor::monitor

@@ -4,7 +4,6 @@
 
 #include "io/monitor/diagnosis.h"
 #include "io/monitor/known_cluster.h"
-#include "io/text/json_fields.h"
 
 // The age of a cluster's continuous backups, as operators see it.
 namespace anchor::monitor {
@@ -15,8 +14,5 @@ std::vector<Backup> backups_of(const Cluster& cluster);
 
 // Describes a backup in one line. Only one that is behind has a warning's tone and a next step.
 Finding backup_finding(const Backup& backup);
-
-// Returns the field `backups` of GET /status.
-io::Json backups_json(const std::vector<Backup>& backups);
 
 }  // namespace anchor::monitor

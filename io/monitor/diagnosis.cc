@@ -165,8 +165,8 @@ class Examination {
     Names damaged;
     int voters = 0;
     for (const Node& node : by_name_) {
-      if (!node.answers() || node.status->repair.empty()) continue;
-      if (node.status->only_doubts) {
+      if (!node.answers() || !node.status->repairs.ongoing) continue;
+      if (node.status->repairs.only_doubts) {
         add(found_.leader_id.empty() ? Tone::kBad : Tone::kWarning,
             node.id + " asks the other servers for the writes of an incomplete commit",
             "start all other servers, or wait: it goes on by itself after --torn-commit-grace");
@@ -192,10 +192,10 @@ class Examination {
     Names with_data;
     int lost_voters = 0;
     for (const Node& node : by_name_) {
-      if (node.is_empty() && !node.status->takeover.empty()) {
-        add(Tone::kBad, node.id + " takes over from etcd: " + node.status->takeover,
+      if (node.is_empty() && node.status->takeover) {
+        add(Tone::kBad, node.id + " takes over from etcd: " + *node.status->takeover,
             "see 'What a takeover checks' in docs/operate/in-place-of-etcd.md");
-      } else if (node.is_empty() && node.status->repair.empty()) {
+      } else if (node.is_empty() && !node.status->repairs.ongoing) {
         empty.push_back(node.id);
         lost_voters += votes(cluster_, node) ? 1 : 0;
       } else if (node.answers()) {
@@ -277,15 +277,14 @@ class Examination {
     add(Tone::kWarning, text + "; " + consequence(found_.quorum), kCheckNetwork);
   }
 
-  // Returns the voter that lacks the fewest votes; null if a voter lacks none or does not report
-  // them.
+  // Returns the voter that lacks the fewest votes; null if a voter lacks none.
   const Node* best_candidate() const {
     const Node* best = nullptr;
     for (const Node& node : by_name_) {
       if (!node.answers() || !votes(cluster_, node)) continue;
-      const std::size_t missing = node.status->missing_votes.size();
+      const std::size_t missing = node.status->no_leader.missing_votes.size();
       if (missing == 0) return nullptr;
-      if (best == nullptr || missing < best->status->missing_votes.size()) best = &node;
+      if (best == nullptr || missing < best->status->no_leader.missing_votes.size()) best = &node;
     }
     return best;
   }
@@ -297,7 +296,7 @@ class Examination {
       if (const Node* candidate = best_candidate()) {
         return add(Tone::kBad,
                    without + ": " + candidate->id + " gets no vote from " +
-                       listed(candidate->status->missing_votes),
+                       listed(candidate->status->no_leader.missing_votes),
                    kCheckNetwork);
       }
       return add(Tone::kBad, without + "; writes wait",
@@ -445,7 +444,7 @@ class Examination {
       return raft::ClusterId(std::strtoull(text.c_str(), nullptr, 16));
     };
     const auto has_id = [](const Node& each) {
-      return each.answers() && !each.status->cluster_id.empty();
+      return each.answers() && !each.status->cluster().empty();
     };
     const auto ours = std::ranges::find_if(cluster_.nodes(), has_id);
     const raft::ClusterId own =
@@ -515,7 +514,7 @@ class Examination {
 
   // Reports a node's lag and its failed readiness checks.
   void look_at_progress(const Node& node) {
-    if (found_.leader_id.empty() || !node.status->state_trusted || !node.status->repair.empty())
+    if (found_.leader_id.empty() || !node.status->state_trusted || node.status->repairs.ongoing)
       return;
     const Members* const members = cluster_.members();
     const bool told = members != nullptr && members->change && members->change->id == node.id;

@@ -87,29 +87,28 @@ std::string snapshot_text(const Replication& replication, double rate) {
 }
 
 Traffic sum_of(const Cluster& cluster, const char* name, std::optional<double> Node::* rate,
-               std::optional<Requests> Status::* kind) {
+               Requests Status::* kind) {
   Traffic sum{name};
   double busiest = -1;
   for (const Node& node : cluster.nodes()) {
-    const auto requests = node.answers() ? (*node.status).*kind : std::nullopt;
-    if (!requests) continue;
+    if (!node.answers()) continue;
+    const Requests& requests = (*node.status).*kind;
     const std::optional<double> per_second = node.*rate;
     if (per_second) sum.per_second = sum.per_second.value_or(0) + *per_second;
     // A node reports its latencies for a while after its last request.
     if (per_second == 0.0) continue;
     if (per_second.value_or(0) > busiest) {
       busiest = per_second.value_or(0);
-      sum.p50_us = requests->p50_us;
+      sum.p50_us = requests.p50_us;
     }
-    sum.p99_us = std::max(sum.p99_us, requests->p99_us);
+    sum.p99_us = std::max(sum.p99_us, requests.p99_us);
   }
   return sum;
 }
 
 std::string store_text(const Status& status) {
-  if (!status.store_bytes) return "-";
-  std::string text = amount(*status.store_bytes);
-  if (status.quota_bytes && *status.quota_bytes > 0) text += " of " + amount(*status.quota_bytes);
+  std::string text = amount(status.store_bytes);
+  if (status.quota_bytes > 0) text += " of " + amount(status.quota_bytes);
   return text;
 }
 
@@ -121,15 +120,15 @@ std::string role_of(const Cluster& cluster, const Node& node) {
   const Members* const members = cluster.members();
   const bool listed = members == nullptr || members->member(node.id) != nullptr;
   if (node.removed() || !listed) return "REMOVED";
-  std::string role = node.status->role;
+  std::string role(name_of(node.status->role));
   for (char& c : role) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
   return role;
 }
 
 NodeRow row_of(const Cluster& cluster, const Node& node, Instant now) {
-  static const Status kUnknown{.has_figures = false};
+  static const Status kUnknown;
   const Status& status = node.status ? *node.status : kUnknown;
-  const auto told = [&](const std::string& text) { return status.has_figures ? text : "-"; };
+  const auto told = [&](const std::string& text) { return node.status ? text : "-"; };
   const auto operations = node.operations_per_second();
   return {{{node.name()},
            role_text(cluster, node, now),
@@ -163,19 +162,19 @@ std::array<Traffic, 2> traffic_of(const Cluster& cluster) {
 std::vector<Fact> facts_of(const Cluster& cluster) {
   const Node* source = nullptr;
   for (const Node& node : cluster.nodes()) {
-    if (!node.answers() || !node.status->has_figures) continue;
+    if (!node.answers()) continue;
     if (source == nullptr || &node == cluster.leader()) source = &node;
   }
   if (source == nullptr) return {};
   const Status& status = *source->status;
-  const bool led = source == cluster.leader() && status.uptime_ms;
-  std::vector<Fact> facts{{"commit p99", latency(status.commit_p99_us.value_or(0))},
-                          {"keys", status.keys ? grouped(*status.keys) : "-"},
+  const bool led = source == cluster.leader();
+  std::vector<Fact> facts{{"commit p99", latency(status.commit_p99_us)},
+                          {"keys", grouped(status.keys)},
                           {"revision", grouped(status.revision)},
                           {"store", store_text(status)}};
-  if (status.is_compressed()) facts.push_back({"stored as", amount(*status.stored_bytes)});
+  if (status.is_compressed()) facts.push_back({"stored as", amount(status.stored_bytes)});
   facts.push_back(
-      {"leader is up", led ? span_of_time(std::chrono::milliseconds(*status.uptime_ms)) : "-"});
+      {"leader is up", led ? span_of_time(std::chrono::milliseconds(status.uptime_ms)) : "-"});
   if (const std::vector<Backup> backups = backups_of(cluster); !backups.empty()) {
     const std::uint64_t oldest_ms = std::ranges::max(backups, {}, &Backup::age_ms).age_ms;
     facts.push_back({"backup age", span_of_time(std::chrono::milliseconds(oldest_ms))});

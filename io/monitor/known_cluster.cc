@@ -15,21 +15,16 @@ double seconds(Duration time) {
   return std::chrono::duration<double>(time).count();
 }
 
-// Returns the increase of a counter per second; nullopt if the counter is missing or was reset.
-std::optional<double> rate(std::optional<std::uint64_t> before, std::optional<std::uint64_t> after,
-                           Duration time) {
-  if (!before || !after || *after < *before || time <= 0us) return std::nullopt;
-  return static_cast<double>(*after - *before) / seconds(time);
-}
-
-std::optional<std::uint64_t> count_of(const std::optional<Requests>& requests) {
-  return requests ? std::optional(requests->count) : std::nullopt;
+// Returns the increase of a counter per second; nullopt if the counter was reset.
+std::optional<double> rate(std::uint64_t before, std::uint64_t after, Duration time) {
+  if (after < before || time <= 0us) return std::nullopt;
+  return static_cast<double>(after - before) / seconds(time);
 }
 
 void measure(Node& node, const Status& next, Duration time) {
   const Status& last = *node.status;
-  node.writes_per_second = rate(count_of(last.writes), count_of(next.writes), time);
-  node.reads_per_second = rate(count_of(last.reads), count_of(next.reads), time);
+  node.writes_per_second = rate(last.writes.count, next.writes.count, time);
+  node.reads_per_second = rate(last.reads.count, next.reads.count, time);
   std::map<std::string, double> rates;
   for (const Peer& peer : next.peers) {
     const Peer* before = last.peer(peer.id);
@@ -119,8 +114,8 @@ Node* Cluster::settle(const std::string& endpoint, const std::string& id) {
 // node that answers determines which cluster is meant.
 bool Cluster::is_foreign(const std::string& endpoint, const Status& status) const {
   return std::ranges::any_of(nodes_, [&](const Node& node) {
-    return node.endpoint != endpoint && node.answers() && !node.status->cluster_id.empty() &&
-           !status.cluster_id.empty() && node.status->cluster_id != status.cluster_id;
+    return node.endpoint != endpoint && node.answers() && !node.status->cluster().empty() &&
+           !status.cluster().empty() && node.status->cluster_id != status.cluster_id;
   });
 }
 
@@ -140,18 +135,10 @@ void Cluster::take(const std::string& endpoint, Status status, Moment moment) {
   node->foreign = false;
   if (!node->problem.empty()) note(*node, "info", "answers again", moment.wall);
   node->problem.clear();
-  if (node->status) {
-    const Status& last = *node->status;
-    if (last.boot != status.boot) {
-      node->next_event = 1;
-      node->tells_events = true;
-    } else {
-      measure(*node, status, moment.now - *node->answered);
-    }
-    // Older nodes do not report events, so derive this one from their status.
-    if (!node->tells_events && status.leads() && last.term != status.term) {
-      note(*node, "info", "leads in term " + std::to_string(status.term), moment.wall);
-    }
+  if (node->status && node->status->boot != status.boot) {
+    node->next_event = 1;
+  } else if (node->status) {
+    measure(*node, status, moment.now - *node->answered);
   }
   node->status = std::move(status);
   node->answered = moment.now;
@@ -174,10 +161,6 @@ void Cluster::take(const std::string& endpoint, std::vector<Event> events) {
 
 void Cluster::take_readiness(const std::string& endpoint, std::string not_ready) {
   if (Node* const node = at(endpoint)) node->not_ready = std::move(not_ready);
-}
-
-void Cluster::take_no_events(const std::string& endpoint) {
-  if (Node* const node = at(endpoint)) node->tells_events = false;
 }
 
 void Cluster::take_failure(const std::string& endpoint, const std::string& problem, Moment moment) {

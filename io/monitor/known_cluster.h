@@ -35,7 +35,7 @@ inline constexpr Duration kRecentElections = std::chrono::minutes(5);
 // A node's activity at one time.
 struct Sample {
   Instant at{};
-  // Per second; nullopt if the node did not answer or does not count them.
+  // Per second; nullopt if the node did not answer, or not twice yet.
   std::optional<double> operations{};
   bool answered = false;
 };
@@ -59,10 +59,9 @@ struct Node {
   std::map<std::string, double> snapshot_rates{};  // bytes per second, by receiving node
   std::deque<Sample> samples{};                    // of the last minute
   std::uint64_t next_event = 1;
-  bool tells_events = true;
 
   bool answers() const { return status.has_value() && problem.empty(); }
-  bool is_empty() const { return answers() && !status->has_cluster; }
+  bool is_empty() const { return answers() && !status->has_cluster(); }
   // Returns whether the node was a member and reports that it was removed.
   bool removed() const { return answers() && released_text::says_removed(not_ready); }
   std::optional<double> operations_per_second() const;
@@ -97,7 +96,6 @@ class Cluster {
   void take(const std::string& endpoint, Members members);
   void take(const std::string& endpoint, std::vector<Event> events);
   void take_readiness(const std::string& endpoint, std::string not_ready);
-  void take_no_events(const std::string& endpoint);
   void take_failure(const std::string& endpoint, const std::string& problem, Moment moment);
   void take_foreign(const std::string& endpoint, const std::string& cluster_id, Moment moment);
 

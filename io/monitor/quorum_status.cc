@@ -42,8 +42,8 @@ const Node* vote_taker(const Cluster& cluster, const Node& voter) {
     return nullptr;
   }
   const auto gets_vote = [&](const Node& node) {
-    if (!node.answers() || node.status->missing_votes.empty()) return false;
-    const auto& missing = node.status->missing_votes;
+    if (!node.answers() || node.status->no_leader.missing_votes.empty()) return false;
+    const auto& missing = node.status->no_leader.missing_votes;
     return std::ranges::find(missing, voter.id) == missing.end();
   };
   const auto found = std::ranges::find_if(cluster.nodes(), gets_vote);
@@ -54,8 +54,7 @@ const Node* vote_taker(const Cluster& cluster, const Node& voter) {
 // has not tried yet.
 bool misses(const Node* node, std::string_view other) {
   constexpr std::uint64_t kStartMs = 3000;
-  if (node == nullptr || !node->answers() || node->status->uptime_ms.value_or(0) < kStartMs)
-    return false;
+  if (node == nullptr || !node->answers() || node->status->uptime_ms < kStartMs) return false;
   const Peer* const peer = node->status->peer(other);
   return peer != nullptr && !peer->reachable;
 }
@@ -107,8 +106,8 @@ bool votes(const Cluster& cluster, const Node& node) {
   const Members* const members = cluster.members();
   const Member* const member = members == nullptr ? nullptr : members->member(node.id);
   if (member != nullptr) return !member->learner;
-  return members == nullptr && node.status && node.status->has_cluster &&
-         node.status->role != "Learner";
+  return members == nullptr && node.status && node.status->has_cluster() &&
+         node.status->role != Role::kLearner;
 }
 
 bool takes_part(const Cluster& cluster, std::string_view id) {

@@ -20,7 +20,7 @@ const Node* member_with_least_memory(const Cluster& cluster) {
   const Node* least = nullptr;
   for (const Member& member : members->members) {
     const Node* const node = cluster.node(member.id);
-    if (node == nullptr || !node->answers() || node->status->memory_holds_bytes.value_or(0) == 0)
+    if (node == nullptr || !node->answers() || node->status->memory_holds_bytes == 0)
       return nullptr;
     if (least == nullptr || node->status->memory_holds_bytes < least->status->memory_holds_bytes)
       least = node;
@@ -33,17 +33,17 @@ const Node* member_with_least_memory(const Cluster& cluster) {
 std::optional<Finding> quota_finding(const Cluster& cluster) {
   const Status* newest = nullptr;
   for (const Node& node : cluster.nodes()) {
-    if (!node.answers() || !node.status->store_bytes || node.removed()) continue;
+    if (!node.answers() || node.removed()) continue;
     if (newest == nullptr || node.status->applied_index > newest->applied_index)
       newest = &*node.status;
   }
-  if (newest == nullptr || !is_near_quota(*newest->store_bytes, newest->quota_bytes.value_or(0)))
+  if (newest == nullptr || !is_near_quota(newest->store_bytes, newest->quota_bytes))
     return std::nullopt;
-  std::string text = "the store uses " + amount(*newest->store_bytes) + " of its quota of " +
-                     amount(*newest->quota_bytes);
+  std::string text = "the store uses " + amount(newest->store_bytes) + " of its quota of " +
+                     amount(newest->quota_bytes);
   if (const Node* least = member_with_least_memory(cluster)) {
     text += "; the smallest memory, on " + least->id + ", would hold " +
-            amount(*least->status->memory_holds_bytes);
+            amount(least->status->memory_holds_bytes);
   }
   return Finding{Tone::kWarning, text, quota_remedy(cluster, *newest)};
 }
@@ -52,8 +52,8 @@ std::string quota_remedy(const Cluster& cluster, const Status& status) {
   const Node* const least = member_with_least_memory(cluster);
   if (least == nullptr)
     return "delete keys, or raise the quota: 'anchorctl settings quota_bytes=...'";
-  const std::uint64_t holds = *least->status->memory_holds_bytes;
-  if (is_near_quota(status.quota_bytes.value_or(0), holds) || least->status->short_of_memory)
+  const std::uint64_t holds = least->status->memory_holds_bytes;
+  if (is_near_quota(status.quota_bytes, holds) || least->status->short_of_memory)
     return "delete keys, or give " + least->id + " more memory before you raise the quota";
   std::string raise = "delete keys, or raise the quota up to 'anchorctl settings quota_bytes=" +
                       std::to_string(holds >> 20) + "MiB'";
@@ -71,11 +71,9 @@ HeldData with_least_room(const Cluster& cluster, const HeldData& own) {
   for (const Member& member :
        cluster.members() != nullptr ? cluster.members()->members : std::vector<Member>()) {
     const Node* const node = cluster.node(member.id);
-    if (node == nullptr || !node->status || node->status->memory_holds_bytes.value_or(0) == 0)
-      continue;
-    const HeldData other{member.id, *node->status->memory_holds_bytes,
-                         node->status->store_bytes.value_or(0),
-                         node->status->stored_bytes.value_or(0)};
+    if (node == nullptr || !node->status || node->status->memory_holds_bytes == 0) continue;
+    const HeldData other{member.id, node->status->memory_holds_bytes, node->status->store_bytes,
+                         node->status->stored_bytes};
     if (other.room() < least.room()) least = other;
   }
   return least;

@@ -2,8 +2,8 @@
 
 #include <cstdint>
 #include <expected>
+#include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "io/http/http_message.h"
@@ -17,8 +17,9 @@ namespace anchor::server {
 // GET /status.
 struct StatusRequest {};
 
-std::string_view role_name(NodeStatus::Role role);
-io::HttpResponse render_status(const NodeStatus& status);
+// `diagnosis` is nullopt unless the server is a member.
+io::HttpResponse render_status(const monitor::Status& status,
+                               const std::optional<monitor::Diagnosis>& diagnosis = {});
 
 // GET /metrics.
 struct MetricsRequest {

@@ -21,11 +21,16 @@ ClusterMonitor::ClusterMonitor(const Node& node, io::PeerTransport& transport,
       make_report_(std::move(make_report)),
       cluster_({node.raft().state().self.id.name()}, "", node.raft().state().self.id.name()) {
   transport_.set_reporter(*this);
-  on_report(node.raft().state().self.id, make_report_(0));
+  take(make_report_(0));
 }
 
 io::PeerReport ClusterMonitor::own_report(const io::PeerQuestion& question) {
-  io::PeerReport report = make_report_(question.from_event);
+  const auto text_of = [](const io::Json& json) {
+    return json.dump(-1, ' ', false, io::Json::error_handler_t::replace);
+  };
+  auto [status, members, report] = make_report_(question.from_event);
+  report.status = text_of(monitor::status_json(status));
+  if (members) report.members = text_of(monitor::members_json(*members));
   if (question.passwords_digest != 0 && question.passwords_digest != passwords_.digest()) {
     report.passwords = passwords_.encode();
   }
@@ -44,7 +49,7 @@ void ClusterMonitor::tick() {
 
 void ClusterMonitor::ask_all() {
   const std::string& self = cluster_.observer();
-  on_report(raft::ServerId(self), make_report_(cluster_.node(self)->next_event));
+  take(make_report_(cluster_.node(self)->next_event));
   std::erase_if(clients_, [&](const auto& each) { return !cluster_.node(each.first); });
   std::erase_if(unanswered_since_, [&](const auto& each) { return !cluster_.node(each.first); });
   for (const monitor::Node& node : cluster_.nodes()) {
@@ -67,35 +72,28 @@ void ClusterMonitor::ask(const std::string& id) {
 
 void ClusterMonitor::on_report(const raft::ServerId& peer,
                                const std::optional<io::PeerReport>& report) {
-  const std::string& id = peer.name();
-  auto status = report ? monitor::parse_status(report->status) : status_of_older(peer);
-  if (!status || status->id != id) return;
+  auto status = report ? monitor::parse_status(report->status) : std::nullopt;
+  if (!status || status->id != peer.name()) return;
+  take({*std::move(status), monitor::parse_members(report->members), *report});
+}
+
+void ClusterMonitor::take(Report report) {
+  auto& [status, members, others] = report;
+  const std::string id = status.id;
   unanswered_since_.erase(id);
-  cluster_.take(id, *std::move(status), monitor::present_moment());
-  const bool ready = !report || report->readiness.empty();
-  cluster_.take_readiness(id, ready ? "" : monitor::failed_checks(report->readiness));
-  clients_[id] = report ? report->clients : "";
-  if (!report) return;
-  passwords_.merge(report->passwords);
-  backups_.merge(report->backups);
-  if (auto events = monitor::parse_events(report->events)) cluster_.take(id, *std::move(events));
-  auto members = monitor::parse_members(report->members);
+  cluster_.take(id, std::move(status), monitor::present_moment());
+  const bool ready = others.readiness.empty();
+  cluster_.take_readiness(id, ready ? "" : monitor::failed_checks(others.readiness));
+  clients_[id] = std::move(others.clients);
+  passwords_.merge(others.passwords);
+  backups_.merge(others.backups);
+  if (auto events = monitor::parse_events(others.events)) cluster_.take(id, *std::move(events));
   if (!members) return;
   for (monitor::Member& member : members->members) {
     // A member without an HTTP address has not joined yet.
     if (!member.http_address.empty()) member.http_address = member.id;
   }
   cluster_.take(id, *std::move(members));
-}
-
-// Returns what this server knows about a peer that answers, but makes no reports.
-monitor::Status ClusterMonitor::status_of_older(const raft::ServerId& peer) const {
-  const monitor::Status& own = *cluster_.node(cluster_.observer())->status;
-  const monitor::Peer* known = own.peer(peer.name());
-  return {.id = peer.name(),
-          .role = known != nullptr ? known->role : "Learner",
-          .term = own.term,
-          .has_figures = false};
 }
 
 const ClusterLoad& ClusterMonitor::load() {

@@ -23,7 +23,12 @@ namespace anchor::server {
 class ClusterMonitor final : public io::PeerReporter {
  public:
   static constexpr Duration kTickInterval = 250ms;
-  using MakeReport = std::function<io::PeerReport(std::uint64_t from_event)>;
+  struct Report {
+    monitor::Status status;
+    std::optional<monitor::Members> members;
+    io::PeerReport others;  // the remaining parts
+  };
+  using MakeReport = std::function<Report(std::uint64_t from_event)>;
 
   // All references must outlive all calls.
   ClusterMonitor(const Node& node, io::PeerTransport& transport, KnownPasswords& passwords,
@@ -43,10 +48,10 @@ class ClusterMonitor final : public io::PeerReporter {
   io::PeerReport own_report(const io::PeerQuestion& question) override;
   void on_report(const raft::ServerId& peer, const std::optional<io::PeerReport>& report) override;
 
+  void take(Report report);
   void ask_all();
   void ask(const std::string& id);
   void add_sample();
-  monitor::Status status_of_older(const raft::ServerId& peer) const;
 
   const Node& node_;
   io::PeerTransport& transport_;

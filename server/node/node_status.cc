@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/released_texts.h"
+#include "core/base/text.h"
 #include "core/raft/waits.h"
 #include "io/loop/loop_handles.h"
 #include "server/node/node.h"
@@ -49,7 +50,7 @@ std::uint64_t microseconds(Duration duration) {
   return static_cast<std::uint64_t>(duration.count());
 }
 
-NodeStatus::Replication replication_of(const raft::Progress& progress, std::uint64_t chunk_bytes) {
+monitor::Replication replication_of(const raft::Progress& progress, std::uint64_t chunk_bytes) {
   if (const auto* probe = std::get_if<raft::Probe>(&progress.state)) {
     return {.state = "probe", .in_flight = probe->waiting ? 1U : 0U};
   }
@@ -64,11 +65,11 @@ NodeStatus::Replication replication_of(const raft::Progress& progress, std::uint
           .total_bytes = sending.file.size_bytes};
 }
 
-NodeStatus::Role role_of(const Node& node) {
-  if (node.raft().is_leader()) return NodeStatus::Role::kLeader;
-  if (node.removed() || !node.raft().state().is_voter()) return NodeStatus::Role::kLearner;
+monitor::Role role_of(const Node& node) {
+  if (node.raft().is_leader()) return monitor::Role::kLeader;
+  if (node.removed() || !node.raft().state().is_voter()) return monitor::Role::kLearner;
   const bool candidate = std::holds_alternative<raft::Candidate>(node.raft().role());
-  return candidate ? NodeStatus::Role::kCandidate : NodeStatus::Role::kFollower;
+  return candidate ? monitor::Role::kCandidate : monitor::Role::kFollower;
 }
 
 monitor::Timing timing_of(const raft::State& state, Instant now) {
@@ -84,17 +85,16 @@ monitor::Timing timing_of(const raft::State& state, Instant now) {
 // A firewall that drops packets ends no connection at first, so the pings count too.
 bool is_reachable(const Node& node, const raft::ServerId& id) {
   const raft::State& state = node.raft().state();
-  const io::PeerTransport& transport = node.peers().transport();
   const bool pings = state.is_voter() && state.configuration().is_voter(id);
-  return transport.connected(id) && !(pings && state.measurements.is_silent(id));
+  return node.peers().transport().connected(id) && !(pings && state.measurements.is_silent(id));
 }
 
-NodeStatus::PeerStatus peer_status(const Node& node, const raft::Member& member, Instant now) {
+monitor::Peer peer_status(const Node& node, const raft::Member& member, Instant now) {
   const bool self = member.id == node.raft().state().self.id;
-  NodeStatus::PeerStatus peer{.id = member.id.name(),
-                              .address = member.address,
-                              .http_address = member.http_address,
-                              .connected = self || node.peers().transport().connected(member.id)};
+  monitor::Peer peer{.id = member.id.name(),
+                     .address = member.address,
+                     .http_address = member.http_address,
+                     .connected = self || node.peers().transport().connected(member.id)};
   peer.reachable = self || is_reachable(node, member.id);
   peer.blocked = node.raft().state().blocked_paths.is_blocked(member.id, now);
   const raft::Measurements::Link* link = node.raft().state().measurements.link(member.id);
@@ -104,9 +104,9 @@ NodeStatus::PeerStatus peer_status(const Node& node, const raft::Member& member,
   if (self) {
     peer.role = role_of(node);
   } else if (known && known->peer.id == member.id) {
-    peer.role = NodeStatus::Role::kLeader;
+    peer.role = monitor::Role::kLeader;
   } else if (!node.raft().configuration().is_voter(member.id)) {
-    peer.role = NodeStatus::Role::kLearner;
+    peer.role = monitor::Role::kLearner;
   }
   const auto* leading = std::get_if<raft::Leader>(&node.raft().role());
   if (leading == nullptr) return peer;
@@ -123,11 +123,10 @@ NodeStatus::PeerStatus peer_status(const Node& node, const raft::Member& member,
 }
 
 // Returns the promotion of a learner that is still catching up; nullopt if there is none.
-std::optional<ClusterMembers::Change> catching_up(const Node& node) {
+std::optional<monitor::Change> catching_up(const Node& node) {
   for (const raft::Member& member : node.raft().configuration().members) {
     if (!member.awaits_promotion) continue;
-    ClusterMembers::Change change{
-        .kind = "promote", .phase = "catching_up", .id = member.id.name(), .progress = {}};
+    monitor::Change change{.kind = "promote", .phase = "catching_up", .id = member.id.name()};
     if (const auto* leading = std::get_if<raft::Leader>(&node.raft().role())) {
       const double last = static_cast<double>(node.raft().log().last().index.value());
       change.progress = static_cast<double>(leading->followers.at(member.id).match.value()) / last;
@@ -137,37 +136,36 @@ std::optional<ClusterMembers::Change> catching_up(const Node& node) {
   return std::nullopt;
 }
 
-std::optional<ClusterMembers::Change> change_of(const Node& node) {
+std::optional<monitor::Change> change_of(const Node& node) {
   const raft::Configuration& newest = node.raft().configuration();
   const auto& committed = node.raft().log().configuration_at(node.raft().commit_index());
   const bool open = committed.index != node.raft().log().configuration_index();
   if (!open && !newest.joint()) return catching_up(node);
   const raft::Configuration& from = committed.configuration ? *committed.configuration : newest;
-  return ClusterMembers::Change{.kind = change_between(from, newest),
-                                .phase = newest.joint() ? "joint" : "committing",
-                                .id = {},
-                                .progress = {}};
+  return monitor::Change{.kind = change_between(from, newest),
+                         .phase = newest.joint() ? "joint" : "committing"};
 }
 
 }  // namespace
 
-NodeStatus status_of(const Node& node) {
+monitor::Status status_of(const Node& node) {
   const raft::State& state = node.raft().state();
-  NodeStatus status{
-      .node_id = state.self.id.name(),
+  monitor::Status status{
+      .id = state.self.id.name(),
       .role = role_of(node),
       .term = node.raft().term().value(),
       .commit_index = node.raft().commit_index().value(),
       // A dropped state includes no entry, so its digest is compared with no other.
       .applied_index = state.state_is_dropped() ? 0 : node.replica().applied_index().value(),
       .revision = node.store().revision().value(),
-      .digest = node.store().digest(),
+      .digest = hex16(node.store().digest()),
       .state_trusted =
           node.replica().serves() || state.state_is_dropped() || state.hard_state.log_end_unknown,
       .history_contradicts = state.trust.contradicted(),
       .short_of_disk = node.disk_room().short_of_disk,
       .short_of_memory = node.memory().room() == MemoryRoom::kShort,
-      .write_trouble = node.requests().write_trouble().lasting(boottime_now()),
+      .write_trouble =
+          std::string(node.requests().write_trouble().lasting(boottime_now()).value_or("")),
       .slow_disk = node.disk().slow(io::DiskWriter::Clock::now()),
       .fsync_p99_us = microseconds(node.disk().commits().p99()),
       .commit_p99_us = microseconds(node.meters().commits().p99()),
@@ -176,7 +174,7 @@ NodeStatus status_of(const Node& node) {
       .quota_bytes = node.settings().quota_bytes,
       .stored_bytes = node.store().stored_bytes(),
       .memory_holds_bytes = memory_holds_bytes(node),
-      .cluster_id = state.cluster_id.value(),
+      .cluster_id = hex16(state.cluster_id.value()),
       .boot = state.boot.value()};
   const NodeScrub::Progress& scrub = node.scrub().progress();
   status.scrub = {scrub.passes, scrub.read_bytes, scrub.findings, scrub.of_pass};
@@ -185,9 +183,9 @@ NodeStatus status_of(const Node& node) {
     status.leader_http_address = known->http_address;
   }
   if (const auto why = node.no_leader()) {
-    status.no_leader.emplace(why->reason);
+    status.no_leader.reason = why->reason;
     for (const raft::ServerId& id : why->missing) {
-      status.no_leader->missing_votes.push_back(id.name());
+      status.no_leader.missing_votes.push_back(id.name());
     }
   }
   const Instant now = boottime_now();
@@ -206,6 +204,10 @@ NodeStatus status_of(const Node& node) {
   return status;
 }
 
+monitor::Status status_without_node(std::string id) {
+  return {.id = std::move(id), .digest = hex16(0), .cluster_id = hex16(0)};
+}
+
 std::uint64_t memory_holds_bytes(const Node& node) {
   const kv::Store& store = node.store();
   const std::uint64_t stored_mib = node.memory().watch().budget().state_bytes() >> 20;
@@ -221,9 +223,9 @@ monitor::HeldData held_data(const Node& node) {
           node.store().stored_bytes()};
 }
 
-ClusterMembers members_of(const Node& node) {
+monitor::Members members_of(const Node& node) {
   const auto known = node.raft().leader();
-  ClusterMembers members{.cluster_id = node.raft().state().cluster_id.value()};
+  monitor::Members members{.cluster_id = hex16(node.raft().state().cluster_id.value())};
   for (const raft::Member& member : node.raft().configuration().members) {
     members.members.push_back({.id = member.id.name(),
                                .address = member.address,

@@ -106,6 +106,7 @@ class FakeCluster {
               {"uptime_ms", 93'784'000},
               {"keys", 412},
               {"store_bytes", 96'468'992},
+              {"stored_bytes", 96'468'992},
               {"quota_bytes", 8'589'934'592},
               {"peers", Json::array()}};
     for (const Server& peer : nodes_) json["peers"].push_back(peer_of(peer, leads));
@@ -116,6 +117,7 @@ class FakeCluster {
   Json peer_of(const Server& peer, bool known) const {
     Json json{{"id", peer.id},          {"http_address", peer.http},  {"connected", peer.connected},
               {"match_index", nullptr}, {"last_contact_ms", nullptr}, {"replication", nullptr}};
+    json["reachable"] = peer.connected;
     if (!known) return json;
     json["match_index"] = commit_ - peer.lag;
     json["last_contact_ms"] = peer.up ? 12 : 12'400;

@@ -237,7 +237,7 @@ TEST(Diagnosis, NamesQuotaThatSmallestMemoryWouldHold) {
   EXPECT_TRUE(next().ends_with("quota_bytes=500MiB'")) << next();
   cluster[1].more["memory_holds_bytes"] = 100 << 20;
   EXPECT_TRUE(next().contains("give n2 more memory")) << next();
-  // An older server may have the least memory.
+  // A server that does not tell its memory may have the least.
   cluster[2].more.erase("memory_holds_bytes");
   EXPECT_TRUE(next().ends_with("quota_bytes=...'")) << next();
 }

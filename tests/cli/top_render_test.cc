@@ -182,19 +182,6 @@ TEST(Frames, ShowUnreachableCluster) {
   expect_golden("unreachable-80x24", scene.picture(kMedium));
 }
 
-TEST(Frames, ShowOlderNodesThatReportFewerFields) {
-  Scene scene;
-  for (std::size_t i = 0; i < 3; ++i) {
-    for (const char* name :
-         {"writes", "reads", "commit_p99_us", "uptime_ms", "keys", "store_bytes", "quota_bytes"}) {
-      scene.cluster[i].more[name] = nullptr;
-    }
-    scene.cluster[i].replication = nullptr;
-  }
-  scene.pass(20);
-  expect_golden("older-nodes-100x30", scene.picture(kFull));
-}
-
 // Returns a letter for the tone of each cell, in upper case if it is bold. '-' is dim, '#' reverse.
 std::string styles_of(const Frame& frame) {
   std::string text;

@@ -10,7 +10,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-// Returns a server whose leader is n1. Its status lacks the newest fields, as in older versions.
+// Returns a server whose leader is n1. Its status has only a few fields.
 FakeNode::Server node(const std::string& id, const std::string& members) {
   return {[id, members](const io::HttpRequest& request) {
     if (request.target == "/status") {

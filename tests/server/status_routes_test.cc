@@ -13,12 +13,12 @@
 namespace anchor::server::status_routes_test {
 namespace {
 
-nlohmann::json json_of(const NodeStatus& status) {
+nlohmann::json json_of(const monitor::Status& status) {
   return nlohmann::json::parse(std::get<std::string>(render_status(status).body));
 }
 
 TEST(StatusJson, EveryRoleHasItsName) {
-  using Role = NodeStatus::Role;
+  using monitor::Role;
   EXPECT_EQ(json_of({.role = Role::kLeader})["role"], "Leader");
   EXPECT_EQ(json_of({.role = Role::kFollower})["role"], "Follower");
   EXPECT_EQ(json_of({.role = Role::kCandidate})["role"], "Candidate");
@@ -39,9 +39,58 @@ TEST(StatusJson, FieldsKnownOnlyToLeaderAreNullElsewhere) {
 }
 
 TEST(StatusJson, NumbersOf64BitsAreText) {
-  const auto json = json_of({.digest = ~std::uint64_t{0}, .cluster_id = 1});
-  EXPECT_EQ(json["digest"], "ffffffffffffffff");
-  EXPECT_EQ(json["cluster_id"], "0000000000000001");
+  const auto json = json_of(status_without_node("n1"));
+  EXPECT_EQ(json["digest"], "0000000000000000");
+  EXPECT_EQ(json["cluster_id"], "0000000000000000");
+}
+
+// Has every field, in the order of the answer.
+constexpr const char* kFullStatus = R"({"node_id":"n1","role":"Candidate","term":1,
+  "commit_index":2,"applied_index":3,"leader_id":"n2","leader_http_address":"",
+  "no_leader":{"reason":"a","missing_votes":["n3"]},
+  "peers":[{"id":"n2","address":"a:1","http_address":"a:2","role":"Leader","connected":false,
+    "reachable":false,"blocked":true,"round_trip_us":4,"match_index":0,"last_contact_ms":5,
+    "replication":{"state":"probe","in_flight":6,"sent_bytes":7,"total_bytes":8}}],
+  "replication_lag":{"n2":9},"revision":10,"digest":"ffffffffffffffff","state_trusted":false,
+  "history_contradicts":true,"short_of_disk":true,"short_of_memory":true,
+  "write_trouble":"over_quota","overloaded_by":"user a","slow_disk":true,"disk_stall_ms":11,
+  "fsync_p99_us":12,"commit_p99_us":13,
+  "timing":{"configured_timeout_ms":14,"election_timeout_ms":15,"vote_wait_ms":16,
+    "loop_lag_us":17,"starved":true,"recent_elections":18},
+  "leader_priority":19,"writes":{"count":20,"p50_us":21,"p99_us":22},
+  "reads":{"count":23,"p50_us":24,"p99_us":25},"keys":26,"store_bytes":27,"quota_bytes":28,
+  "stored_bytes":29,"memory_holds_bytes":30,"uptime_ms":31,"version":"0.5.0","build_commit":"b",
+  "cluster_id":"0000000000000001","boot":32,
+  "scrub":{"passes":33,"read_bytes":34,"findings":35,"progress":0.5},"takeover":"c",
+  "repairs":{"ongoing":"d","recent":36,"last":null,"only_doubts":true},
+  "backups":[{"target":"e","age_ms":38,"age_limit_ms":37,"behind":true,"restorable":true,
+    "report_age_ms":39}],
+  "warnings":[{"text":"f","next":"g","chosen":true}],
+  "tls":{"transition":true,"plain_peers":["n2"],"plain_clients":["h"]}})";
+
+TEST(StatusJson, EveryFieldIsReadAndWrittenBack) {
+  EXPECT_EQ(monitor::status_json(monitor::parse_status(kFullStatus).value()),
+            io::Json::parse(kFullStatus));
+}
+
+TEST(StatusJson, RareFieldsAreAbsentWhileEmpty) {
+  const auto json = json_of({.peers = {{}}});
+  for (const char* name : {"no_leader", "history_contradicts", "short_of_memory", "write_trouble",
+                           "overloaded_by", "disk_stall_ms", "timing", "leader_priority", "scrub",
+                           "takeover", "repairs", "backups", "warnings", "tls", "diagnosis"})
+    EXPECT_FALSE(json.contains(name)) << name;
+  EXPECT_FALSE(json["peers"][0].contains("blocked"));
+}
+
+TEST(StatusJson, ReaderSkipsFieldsOfOtherTypes) {
+  const auto status = monitor::parse_status(R"({"node_id":"n1","role":"New","term":-1,"timing":1,
+      "peers":[1,{"id":"n2"}],"uptime_ms":18446744073709551615,"new":1})");
+  ASSERT_TRUE(status);
+  EXPECT_EQ(status->term, 0U);
+  EXPECT_FALSE(status->timing);
+  EXPECT_EQ(status->peers.size(), 1U);
+  EXPECT_EQ(status->uptime_ms, io::kLastNumber);
+  EXPECT_FALSE(monitor::parse_status("[]"));
 }
 
 TEST(HealthText, HasOneLineForEachCheckInOrder) {
@@ -94,17 +143,17 @@ TEST(StatusRoutes, StatusAndHealthRequestsAreParsed) {
 }
 
 TEST(Status, HasDocumentedFormat) {
-  NodeStatus status{.node_id = "n1", .role = NodeStatus::Role::kLeader, .term = 3};
+  monitor::Status status{.id = "n1", .role = monitor::Role::kLeader, .term = 3};
   status.leader_id = "n1";
   status.peers = {{.id = "n2",
                    .address = "a:1",
                    .http_address = "a:2",
-                   .role = NodeStatus::Role::kLearner,
+                   .role = monitor::Role::kLearner,
                    .connected = true,
                    .match_index = 7}};
   status.replication_lag = {{"n2", 4}};
-  status.digest = 0xabc;
-  status.cluster_id = 0xffffffffffffffff;
+  status.digest = "0000000000000abc";
+  status.cluster_id = "ffffffffffffffff";
   const auto json = nlohmann::json::parse(body_of(render_status(status)));
   EXPECT_EQ(json["node_id"], "n1");
   EXPECT_EQ(json["role"], "Leader");
