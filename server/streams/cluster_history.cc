@@ -57,9 +57,7 @@ void ClusterHistory::add_part(Transfer& transfer, const io::RecordPart& part) {
     if (part.state == State::kLast) transfer.progress = Progress::kComplete;
     return;
   }
-  transfer.progress = part.state == State::kOldVersion ? Progress::kOldVersion
-                      : part.state == State::kNoRecord ? Progress::kNoRecord
-                                                       : Progress::kUnreadable;
+  transfer.progress = part.state == State::kNoRecord ? Progress::kNoRecord : Progress::kUnreadable;
 }
 
 void ClusterHistory::on_part(const std::string& peer, const io::RecordQuestion& question,
@@ -114,8 +112,6 @@ io::Json ClusterHistory::missing_json(const std::string& member, Progress progre
   switch (progress) {
     case Progress::kUnreachable:
       return because("unreachable", " does not answer");
-    case Progress::kOldVersion:
-      return because("old_version", " runs an older version, which keeps no record");
     case Progress::kNoRecord:
       return because("no_record", " keeps no record");
     case Progress::kTooSlow:

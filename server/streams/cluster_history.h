@@ -60,7 +60,6 @@ class ClusterHistory final : public io::PeerRecords {
     kPending,
     kComplete,
     kUnreachable,
-    kOldVersion,
     kNoRecord,
     kUnreadable,
     kTooSlow,

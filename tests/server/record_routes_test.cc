@@ -248,7 +248,7 @@ class HistoryOfMembers : public RecordReading {
 };
 
 TEST_F(HistoryOfMembers, JoinsPartsAndNamesMissingMembers) {
-  members_ = {"self", "good", "down", "frozen", "huge", "off", "old"};
+  members_ = {"self", "good", "down", "frozen", "huge", "off"};
   request();
   reply("good", {PartState::kMore, "before a restart"});
   reply("good", {PartState::kPreparing});
@@ -258,10 +258,8 @@ TEST_F(HistoryOfMembers, JoinsPartsAndNamesMissingMembers) {
   reply("good", {PartState::kLast, "b"});
   reply("huge", {PartState::kMore, std::string(RecordSource::kPackedBytes + 1, 'x')});
   reply("off", {PartState::kNoRecord});
-  reply("old", {PartState::kOldVersion});
   pass(ClusterHistory::kSilence);
-  EXPECT_EQ(missing(),
-            "down:unreachable frozen:unreachable huge:unreadable off:no_record old:old_version ");
+  EXPECT_EQ(missing(), "down:unreachable frozen:unreachable huge:unreadable off:no_record ");
   EXPECT_EQ(answers_.at(0).at("charts"), (io::Json{{"good", "ab"}, {"self", source_.condensed}}));
 }
 
