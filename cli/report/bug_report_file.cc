@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <type_traits>
 #include <utility>
 
 #include "cli/files/text_input.h"
@@ -112,18 +113,14 @@ class BugReportWriter {
 
   void add_sample(const record::Sample& sample) {
     io::Json line{{"end_ms", sample.end_ms}, {"length_ms", sample.length_ms}};
-    for (std::size_t i = 0; i < record::kFigureCount; ++i) {
+    for (std::size_t i = 0; i < record::kFigures.size(); ++i) {
       if (sample.figures[i] != 0)
-        line["figures"][std::string(name_of(static_cast<record::Figure>(i)))] = sample.figures[i];
+        line["figures"][std::string(record::kFigures[i].name)] = sample.figures[i];
     }
     for (const record::Link& link : sample.links) {
-      line["links"].push_back({{"peer", link.peer},
-                               {"slowest_round_trip_us", link.slowest_round_trip_us},
-                               {"oldest_pending_us", link.oldest_pending_us},
-                               {"match_lag", link.match_lag},
-                               {"disconnected", link.disconnected},
-                               {"clock_ahead_ms", link.clock_ahead_ms},
-                               {"clock_error_ms", link.clock_error_ms}});
+      io::Json item{{"peer", link.peer}};
+      record::for_each_link_figure([&](const char* name, auto field) { item[name] = link.*field; });
+      line["links"].push_back(std::move(item));
     }
     if (const record::BusiestClient& client = sample.busiest; !client.kind.empty()) {
       line["busiest"] = {
@@ -227,22 +224,29 @@ class CheckedFields {
   std::string& problem_;
 };
 
+record::Link link_in(const CheckedFields& item) {
+  record::Link link{.peer = item.text("peer")};
+  record::for_each_link_figure([&]<typename T>(std::string_view name, T record::Link::* field) {
+    if constexpr (std::is_same_v<T, bool>) {
+      link.*field = item.flag(name);
+    } else if constexpr (std::is_signed_v<T>) {
+      link.*field = item.difference(name);
+    } else {
+      link.*field = name.ends_with("_ms") ? item.time(name) : item.number(name);
+    }
+  });
+  return link;
+}
+
 record::Sample sample_in(const CheckedFields& line) {
   record::Sample sample{.end_ms = line.time("end_ms")};
   sample.length_ms = std::min(line.time("length_ms"), sample.end_ms);
   for (const io::JsonValue& item : line.items("figures")) {
-    if (const auto figure = record::figure_named(item.name))
+    if (const auto figure = record::Figure::named(item.name))
       sample[*figure] = line.of(*line.find("figures")).number(item.name);
   }
   for (const io::JsonValue& item : line.items("links")) {
-    const CheckedFields link = line.of(item);
-    sample.links.push_back({.peer = link.text("peer"),
-                            .slowest_round_trip_us = link.number("slowest_round_trip_us"),
-                            .oldest_pending_us = link.number("oldest_pending_us"),
-                            .match_lag = link.number("match_lag"),
-                            .disconnected = link.flag("disconnected"),
-                            .clock_ahead_ms = link.difference("clock_ahead_ms"),
-                            .clock_error_ms = link.time("clock_error_ms")});
+    sample.links.push_back(link_in(line.of(item)));
   }
   std::ranges::sort(sample.links, {}, &record::Link::peer);
   if (const io::JsonValue* busiest = line.find("busiest")) {

@@ -23,7 +23,7 @@ bool reaches(const ClusterPast& past, const Fault& fault, const Effect& effect) 
   if (2 * (fault.members.size() + missing) >= past.members_in(onset).size()) return true;
   return effect.successor.empty() &&
          std::ranges::any_of(fault.members, [&](const std::string& name) {
-           return past.members.at(name).peak(Figure::kLeads, onset) != 0;
+           return past.members.at(name).peak("leads", onset) != 0;
          });
 }
 

@@ -10,18 +10,22 @@ namespace anchor::incidents {
 namespace {
 
 io::Json chart_row(const record::Sample& sample, record::Period span) {
-  using enum record::Figure;
   std::uint64_t round_trip_us = 0;
   for (const record::Link& link : sample.links) {
     if (!link.disconnected) round_trip_us = std::max(round_trip_us, rules::round_trip_us(link));
   }
   const std::uint64_t role =
-      sample[kLeaderless] != 0 ? 2 : std::min<std::uint64_t>(sample[kLeads], 1);
+      sample["leaderless"] != 0 ? 2 : std::min<std::uint64_t>(sample["leads"], 1);
   const std::uint64_t rate =
-      (sample[kWrites] + sample[kReads]) * 1000 / std::max<std::uint64_t>(sample.length_ms, 1000);
-  return {
-      span.from_ms,          span.until_ms,          role,         rate, rules::request_us(sample),
-      sample[kStandstillUs], rules::sync_us(sample), round_trip_us};
+      (sample["writes"] + sample["reads"]) * 1000 / std::max<std::uint64_t>(sample.length_ms, 1000);
+  return {span.from_ms,
+          span.until_ms,
+          role,
+          rate,
+          rules::request_us(sample),
+          sample["standstill_us"],
+          rules::sync_us(sample),
+          round_trip_us};
 }
 
 }  // namespace

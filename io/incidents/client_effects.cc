@@ -15,7 +15,7 @@ constexpr Ms kBootstrap = 60'000;
 // Returns who led before the first term of the records; empty if that is unknown.
 std::string leader_before(const ClusterPast& past, const LedTerm& term) {
   for (const auto& [name, member] : past.members) {
-    if (member.peak(Figure::kLeads, {-kNever, term.began - kBlur}) != 0) return name;
+    if (member.peak("leads", {-kNever, term.began - kBlur}) != 0) return name;
   }
   return "";
 }
@@ -39,7 +39,7 @@ void add_leader_changes(const ClusterPast& past, const Spans& led, const Spans& 
       effects.push_back({Effect::Kind::kHandOver, span, old, !calm.overlaps(span), 0, term.leader});
       continue;
     }
-    const std::uint64_t timeout_ms = past.peak(Figure::kElectionTimeoutMs, span.blurred());
+    const std::uint64_t timeout_ms = past.peak("election_timeout_ms", span.blurred());
     span.from -= limited(timeout_ms);
     const auto known = past.members.find(old);
     const bool removed =
@@ -55,14 +55,14 @@ void add_request_effects(const MemberPast& member, const Spans& ignored,
     const std::uint64_t usual_us =
         std::min(std::max(member.usual_write_us, member.usual_read_us), kLongDelayUs);
     return request_us(sample) >= kSlowRequestUs &&
-           (is_unusual(request_us(sample), usual_us) || sample[Figure::kOverloaded] != 0);
+           (is_unusual(request_us(sample), usual_us) || sample["overloaded"] != 0);
   };
   for (const Span span : member.when(is_slower).without(ignored)) {
     const std::uint64_t longest = member.peak(request_us, span);
-    const bool serious = longest >= kLongDelayUs || member.peak(Figure::kOverloaded, span) != 0;
+    const bool serious = longest >= kLongDelayUs || member.peak("overloaded", span) != 0;
     effects.push_back({Effect::Kind::kSlow, span, member.name, serious, longest});
   }
-  for (const Span span : member.when(Figure::kFailedRequests).without(ignored))
+  for (const Span span : member.when("failed_requests").without(ignored))
     effects.push_back(
         {Effect::Kind::kFailures, span, member.name, span.length() > kBlur, kLongDelayUs});
 }
@@ -79,7 +79,7 @@ void add_frozen_leaders(const ClusterPast& past, const FoundFaults& found,
     if (fault.cause != Cause::kStandstill && fault.cause != Cause::kThrottled) continue;
     if (fault.delay_us < kLongDelayUs || replaced.overlaps(fault.span)) continue;
     for (const std::string& name : fault.members) {
-      if (past.members.at(name).peak(Figure::kLeads, fault.span) == 0) continue;
+      if (past.members.at(name).peak("leads", fault.span) == 0) continue;
       effects.push_back({Effect::Kind::kNoWrites,
                          {fault.span.from, fault.span.from + limited(fault.delay_us / 1000)},
                          name});
@@ -88,7 +88,7 @@ void add_frozen_leaders(const ClusterPast& past, const FoundFaults& found,
 }
 
 bool knows_leader(const Sample& sample) {
-  return sample[Figure::kLeaderless] == 0 && sample[Figure::kRepairing] == 0;
+  return sample["leaderless"] == 0 && sample["repairing"] == 0;
 }
 
 // Returns when the member was new and waited for its first leader.
@@ -117,10 +117,10 @@ std::string slowness_text(const ClusterPast& past, const std::vector<Effect>& ef
   for (const Effect& effect : effects) {
     if (effect.kind != Effect::Kind::kSlow) continue;
     const MemberPast& member = past.members.at(effect.member);
-    writes = std::max(
-        writes, std::pair(member.peak(Figure::kWriteP99Us, effect.span), member.usual_write_us));
-    reads = std::max(reads,
-                     std::pair(member.peak(Figure::kReadP99Us, effect.span), member.usual_read_us));
+    writes = std::max(writes,
+                      std::pair(member.peak("write_p99_us", effect.span), member.usual_write_us));
+    reads =
+        std::max(reads, std::pair(member.peak("read_p99_us", effect.span), member.usual_read_us));
     longest = std::max(longest, effect.delay_us);
   }
   const bool of_writes = writes.first >= kSlowRequestUs;
@@ -155,8 +155,7 @@ std::vector<Effect> find_effects(const ClusterPast& past, const FoundFaults& fou
     add_request_effects(member, ignored, effects);
     for (const Span span : member.when(knows_leader).without(found.absent.at(name)))
       led.push_back(span);
-    for (const Span span : member.when(Figure::kLeaderless).without(ignored))
-      leaderless.push_back(span);
+    for (const Span span : member.when("leaderless").without(ignored)) leaderless.push_back(span);
   }
   const Spans with_leader(std::move(led));
   add_leader_changes(past, with_leader, Spans(std::move(calm)), effects);
@@ -190,7 +189,7 @@ std::string effects_text(const ClusterPast& past, const std::vector<Effect>& eff
     endless |= effect.span.until == kNever;
     if (!effect.successor.empty()) changes.push_back(&effect);
     if (effect.kind == kFailures)
-      failures += past.members.at(effect.member).sum(Figure::kFailedRequests, effect.span);
+      failures += past.members.at(effect.member).sum("failed_requests", effect.span);
   }
   const Ms stopped = length_of(effects, {kElection, kNoWrites});
   if (stopped > 0)

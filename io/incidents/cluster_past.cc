@@ -22,8 +22,7 @@ Ms lower_median(std::vector<Ms> values) {
 // Returns how far the median of the members' clocks is ahead of the sample's time; nullopt if too
 // few are known. All members find the same clock, so no record has to serve as the reference.
 std::optional<Ms> median_clock(const Sample& sample) {
-  std::vector<Ms> clocks{limited(sample[Figure::kClockAheadMs]) -
-                         limited(sample[Figure::kClockBehindMs])};
+  std::vector<Ms> clocks{limited(sample["clock_ahead_ms"]) - limited(sample["clock_behind_ms"])};
   Ms error = 0;
   for (const record::Link& link : sample.links) {
     if (link.clock_error_ms == 0) continue;
@@ -109,7 +108,7 @@ void find_memberships(std::map<std::string, MemberPast>& members) {
   Span led{kNever, 0};
   for (const auto& [name, member] : members) {
     for (const auto& [span, sample] : member.moments) {
-      if ((*sample)[Figure::kLeads] == 0) continue;
+      if ((*sample)["leads"] == 0) continue;
       led.include(span);
       named.try_emplace(name, span).first->second.include(span);
       for (const record::Link& link : sample->links)
@@ -134,9 +133,9 @@ void settle_moments(MemberPast& member) {
   for (auto& [span, sample] : member.moments) {
     if (span.from < last + kSeam) span.from = last;
     last = span.until;
-    sync.add((*sample)[Figure::kSlowestSyncUs], span);
-    write.add((*sample)[Figure::kWriteP99Us], span);
-    read.add((*sample)[Figure::kReadP99Us], span);
+    sync.add((*sample)["slowest_sync_us"], span);
+    write.add((*sample)["write_p99_us"], span);
+    read.add((*sample)["read_p99_us"], span);
   }
   member.usual_sync_us = sync.get();
   member.usual_write_us = write.get();

@@ -51,7 +51,7 @@ bool failed_as_leader(const ClusterPast& past, const std::string& name, Span spa
         !span.overlaps({term.began, term.began + 1}))
       continue;
     // A leader with a record is not the server in question.
-    if (past.peak(Figure::kLeads, {term.began - kRecovery, term.began - kBlur}) != 0) continue;
+    if (past.peak("leads", {term.began - kRecovery, term.began - kBlur}) != 0) continue;
     for (const Moment& moment : winner->second.during({-kNever, term.began - kBlur})) {
       if (std::ranges::any_of(moment.sample->links, answers)) return true;
     }
@@ -166,9 +166,8 @@ void find_downtime(const ClusterPast& past, FoundFaults& found) {
       if (!failed_as_leader(past, name, before)) spans.push_back(before);
     }
     spans.push_back({member.membership.until, kNever});
-    found.absent[name] = Spans(std::move(spans))
-                             .with(member.when(Figure::kStopping))
-                             .with(member.when(Figure::kRepairing));
+    found.absent[name] =
+        Spans(std::move(spans)).with(member.when("stopping")).with(member.when("repairing"));
   }
   found.all_down = Spans({Span{past.span.from, kNever}}).without(Spans(std::move(maybe_up)));
   std::ranges::stable_sort(stops, {}, [](const Downtime& stop) { return stop.span.from; });

@@ -31,8 +31,7 @@ std::vector<Fault> joined_faults(std::vector<Fault> faults) {
 Spans standstills_behind(const MemberPast& member, Span span, std::uint64_t delay_us) {
   std::vector<Span> spans;
   for (const Moment& moment : member.during(span.blurred())) {
-    if ((*moment.sample)[Figure::kStandstillUs] >= delay_us / 2)
-      spans.push_back(moment.span.blurred());
+    if ((*moment.sample)["standstill_us"] >= delay_us / 2) spans.push_back(moment.span.blurred());
   }
   return Spans(std::move(spans));
 }

@@ -48,7 +48,7 @@ const CauseRow& row_of(Cause cause) {
 
 // Returns "; links and processors were normal", for example; empty if nothing was.
 std::string normal_text(const ClusterPast& past, const FoundFaults& found, Span span) {
-  bool disks = past.peak(Figure::kSlowestSyncUs, span) != 0;
+  bool disks = past.peak("slowest_sync_us", span) != 0;
   bool processors = true;
   for (const auto& [name, member] : past.members) {
     for (const Moment& moment : member.during(span)) {
@@ -95,13 +95,13 @@ std::string no_effect_text(const ClusterPast& past, const FoundFaults& found,
   Names left;
   for (const std::string& name : episode.fault.members) {
     const MemberPast& member = past.members.at(name);
-    const bool had_clients = member.peak(Figure::kWrites, span.blurred()) != 0 ||
-                             member.peak(Figure::kReads, span.blurred()) != 0;
+    const bool had_clients =
+        member.peak("writes", span.blurred()) != 0 || member.peak("reads", span.blurred()) != 0;
     if (had_clients && found.absent.at(name).overlaps({span.from, span.from + 1}))
       left.push_back(name);
   }
   if (!left.empty()) return "clients noticed nothing, unless they used " + listed(left);
-  const bool idle = past.peak(Figure::kWrites, span) == 0 && past.peak(Figure::kReads, span) == 0;
+  const bool idle = past.peak("writes", span) == 0 && past.peak("reads", span) == 0;
   return idle ? "clients noticed nothing: no requests are recorded" : "clients noticed nothing";
 }
 

@@ -14,14 +14,14 @@ struct FlagRule {
   std::string (*text)(const Names&, monitor::Tense);
 };
 constexpr std::array kFlagRules{
-    FlagRule{Figure::kShortOfDisk, Cause::kFullDisk, monitor::full_disk_text},
-    FlagRule{Figure::kShortOfMemory, Cause::kFullMemory, monitor::full_memory_text},
-    FlagRule{Figure::kRepairing, Cause::kDamage,
+    FlagRule{"short_of_disk", Cause::kFullDisk, monitor::full_disk_text},
+    FlagRule{"short_of_memory", Cause::kFullMemory, monitor::full_memory_text},
+    FlagRule{"repairing", Cause::kDamage,
              [](const Names& names, monitor::Tense) {
                return listed(names) + " repaired damaged or incomplete data";
              }},
     FlagRule{
-        Figure::kOverQuota, Cause::kOverQuota,
+        "over_quota", Cause::kOverQuota,
         [](const Names&, monitor::Tense) { return std::string("the store was at its quota"); }},
 };
 
@@ -55,7 +55,7 @@ void apply_flag_rule(const FlagRule& rule, const ClusterPast& past, FoundFaults&
 }
 
 void apply_event_rules(const MemberPast& member, FoundFaults& found) {
-  const Spans repairs = member.when(Figure::kRepairing);
+  const Spans repairs = member.when("repairing");
   for (const Process& process : member.processes) {
     for (const record::Event& event : process.run->events) {
       const auto rule = std::ranges::find(kEventRules, event.kind, &EventRule::kind);
@@ -76,8 +76,7 @@ std::map<std::string, Ms> wrong_clocks_in(const Sample& sample, const std::strin
   std::map<std::string, Ms> wrong;
   std::size_t known = 1;
   if (has_wrong_clock(sample))
-    wrong[observer] =
-        limited(sample[Figure::kClockAheadMs]) - limited(sample[Figure::kClockBehindMs]);
+    wrong[observer] = limited(sample["clock_ahead_ms"]) - limited(sample["clock_behind_ms"]);
   for (const record::Link& link : sample.links) {
     known += link.clock_error_ms != 0 ? 1 : 0;
     if (shows_wrong_clock(link))

@@ -48,8 +48,7 @@ Fault overload_in(const ClusterPast& past, const MemberPast& member, Span span) 
 
 void find_overloads(const ClusterPast& past, FoundFaults& found) {
   const auto is_strained = [](const Sample& sample) {
-    return sample[Figure::kOverloaded] != 0 ||
-           (is_busy(sample) && request_us(sample) >= kSlowRequestUs);
+    return sample["overloaded"] != 0 || (is_busy(sample) && request_us(sample) >= kSlowRequestUs);
   };
   std::vector<Fault> faults;
   std::vector<Span> overloaded;
@@ -72,8 +71,7 @@ struct LostTime {
 
 LostTime lost_time(const MemberPast& member, Span span, bool repeats) {
   using enum LostTime::To;
-  const Ms lost =
-      repeats ? span.length() : limited(member.peak(Figure::kStandstillUs, span) / 1000);
+  const Ms lost = repeats ? span.length() : limited(member.peak("standstill_us", span) / 1000);
   // Another thread reads the host's counters, so they may be one sample late.
   const auto spent = [&](Figure figure) {
     return limited(member.sum(figure, span.widened(0, kBlur)) / 1000);
@@ -81,27 +79,25 @@ LostTime lost_time(const MemberPast& member, Span span, bool repeats) {
   const auto share = [&](Ms time) {
     return " for " + length_text(std::min(time, lost)) + " of them";
   };
-  if (const Ms time = spent(Figure::kThrottledUs); 5 * time >= lost)
+  if (const Ms time = spent("throttled_us"); 5 * time >= lost)
     return {kThrottling, "its control group was throttled" + share(time)};
-  if (const Ms time = spent(Figure::kMemoryPressureUs); 2 * time >= lost)
+  if (const Ms time = spent("memory_pressure_us"); 2 * time >= lost)
     return {kPaging, "it waited for memory" + share(time)};
   // One page in 10 ms keeps a slow disk busy.
-  if (const std::uint64_t pages = member.sum(Figure::kMajorFaults, span);
-      10 * limited(pages) >= lost) {
-    const std::uint64_t swapped = member.peak(Figure::kSwappedBytes, span);
+  if (const std::uint64_t pages = member.sum("major_faults", span); 10 * limited(pages) >= lost) {
+    const std::uint64_t swapped = member.peak("swapped_bytes", span);
     return {kPaging,
             "it read " + std::to_string(pages) + " pages of its memory from disk" +
                 (swapped == 0 ? "" : ", and " + monitor::amount(swapped) + " were swapped out")};
   }
-  const Ms worked = limited((repeats ? member.sum(Figure::kLoopCpuUs, span)
-                                     : member.peak(Figure::kStandstillCpuUs, span)) /
-                            1000);
-  const Ms queued = limited(member.sum(Figure::kRunQueueUs, span) / 1000);
+  const Ms worked = limited(
+      (repeats ? member.sum("loop_cpu_us", span) : member.peak("standstill_cpu_us", span)) / 1000);
+  const Ms queued = limited(member.sum("run_queue_us", span) / 1000);
   if (2 * (worked + queued) >= lost) {
     if (3 * worked >= queued) return {kWork, "its main thread was busy"};
     return {kOtherProcesses, "it waited for a processor" + share(queued)};
   }
-  if (member.peak(Figure::kKnowsThrottling, span) == 0)
+  if (member.peak("knows_throttling", span) == 0)
     return {kUnknown, "it was paused, blocked or throttled; its kernel does not report throttling"};
   return {kUnknown, "it was not busy, throttled or swapping, so it was paused or blocked"};
 }
@@ -112,13 +108,13 @@ void add_standstill(const MemberPast& member, Span span, const FoundFaults& foun
   Fault fault{.cause = Cause::kStandstill,
               .span = span,
               .members = {member.name},
-              .delay_us = member.peak(Figure::kStandstillUs, span)};
+              .delay_us = member.peak("standstill_us", span)};
   const Ms longest = limited(fault.delay_us / 1000);
   const bool repeats = span.length() >= longest + kLasting;
   const LostTime lost = lost_time(member, span, repeats);
   if ((lost.to == kWork || lost.to == kOtherProcesses) && found.overloaded.overlaps(span)) return;
   const bool is_long = fault.delay_us >= kLongDelayUs;
-  const bool starved = member.peak(Figure::kStarved, span) != 0;
+  const bool starved = member.peak("starved", span) != 0;
   fault.serious =
       is_long || (repeats && lost.to != kWork && (lost.to != kOtherProcesses || starved));
   if (lost.to == kThrottling ||
@@ -142,8 +138,8 @@ void add_standstill(const MemberPast& member, Span span, const FoundFaults& foun
 void find_standstills(const ClusterPast& past, FoundFaults& found) {
   std::vector<Fault> faults;
   for (const auto& [name, member] : past.members) {
-    const Spans frozen = member.when(
-        [](const Sample& sample) { return sample[Figure::kStandstillUs] >= kLongDelayUs; });
+    const Spans frozen =
+        member.when([](const Sample& sample) { return sample["standstill_us"] >= kLongDelayUs; });
     const std::size_t first = faults.size();
     for (const Spans& spans : {frozen, member.when(is_late).without(frozen)}) {
       for (const Span span : spans.without(found.absent[name]))
@@ -183,8 +179,8 @@ void find_slow_disks(const ClusterPast& past, FoundFaults& found) {
     for (const Span span : Spans(slow.all(), kBlur)) {
       const std::uint64_t longest = member.peak(sync_us, span);
       const bool lasts =
-          slow.length_in(span) >= kLasting && (member.peak(Figure::kSavesSnapshot, span) == 0 ||
-                                               member.peak(Figure::kSlowDisk, span) != 0);
+          slow.length_in(span) >= kLasting &&
+          (member.peak("saves_snapshot", span) == 0 || member.peak("slow_disk", span) != 0);
       faults.push_back(
           {Cause::kSlowDisk, span, {name}, lasts || longest >= 2 * kLongDelayUs, longest});
     }

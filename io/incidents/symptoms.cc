@@ -31,12 +31,11 @@ std::uint64_t grade_of(std::uint64_t value, std::uint64_t limit) {
 }  // namespace
 
 std::uint64_t sync_us(const Sample& sample) {
-  return std::max(sample[Figure::kSlowestSyncUs], sample[Figure::kOldestSyncUs]);
+  return std::max(sample["slowest_sync_us"], sample["oldest_sync_us"]);
 }
 
 std::uint64_t request_us(const Sample& sample) {
-  return std::max(
-      {sample[Figure::kWriteP99Us], sample[Figure::kReadP99Us], sample[Figure::kOldestRequestUs]});
+  return std::max({sample["write_p99_us"], sample["read_p99_us"], sample["oldest_request_us"]});
 }
 
 std::uint64_t round_trip_us(const Link& link) {
@@ -45,18 +44,18 @@ std::uint64_t round_trip_us(const Link& link) {
 
 bool is_late(const Sample& sample) {
   constexpr std::uint64_t kStarvedUs = raft::Measurements::kStarvedLag / 1us;
-  const bool starved = sample[Figure::kStarved] != 0 || is_throttled(sample);
-  return sample[Figure::kStandstillUs] >= (starved ? kStarvedUs : kLateUs);
+  const bool starved = sample["starved"] != 0 || is_throttled(sample);
+  return sample["standstill_us"] >= (starved ? kStarvedUs : kLateUs);
 }
 
 bool is_throttled(const Sample& sample) {
-  return takes_percent(sample[Figure::kThrottledUs], sample, 20);
+  return takes_percent(sample["throttled_us"], sample, 20);
 }
 
 bool is_busy(const Sample& sample) {
-  const std::uint64_t used = sample[Figure::kLoopCpuUs];
+  const std::uint64_t used = sample["loop_cpu_us"];
   return takes_percent(used, sample, 20) &&
-         takes_percent(used + sample[Figure::kRunQueueUs], sample, 60);
+         takes_percent(used + sample["run_queue_us"], sample, 60);
 }
 
 bool has_slow_sync(const Sample& sample) {
@@ -64,7 +63,7 @@ bool has_slow_sync(const Sample& sample) {
 }
 
 bool has_wrong_clock(const Sample& sample) {
-  return std::max(sample[Figure::kClockAheadMs], sample[Figure::kClockBehindMs]) >= kWrongClockMs;
+  return std::max(sample["clock_ahead_ms"], sample["clock_behind_ms"]) >= kWrongClockMs;
 }
 
 bool is_silent(const Link& link) {
@@ -87,7 +86,6 @@ bool shows_wrong_clock(const Link& link) {
 
 std::uint64_t symptoms_of(const record::Sample& sample) {
   using namespace rules;
-  using enum Figure;
   std::uint64_t bits = 0;
   const auto add = [&](std::uint64_t value, int width = 1) {
     bits = std::rotl(bits, width) ^ value;
@@ -98,11 +96,12 @@ std::uint64_t symptoms_of(const record::Sample& sample) {
     add(is_slow(link) && !is_silent(link) ? grade_of(round_trip_us(link), kSlowRequestUs) : 0, 2);
     add(shows_wrong_clock(link));
   }
-  for (const Figure flag : {kFailedRequests, kLeads, kLeaderless, kStopping, kRepairing, kStarved,
-                            kShortOfDisk, kShortOfMemory, kOverloaded, kOverQuota})
+  for (const Figure flag : std::to_array<Figure>(
+           {"failed_requests", "leads", "leaderless", "stopping", "repairing", "starved",
+            "short_of_disk", "short_of_memory", "overloaded", "over_quota"}))
     add(sample[flag] != 0);
   for (const auto shows : {is_late, is_throttled, is_busy, has_wrong_clock}) add(shows(sample));
-  add(grade_of(sample[kStandstillUs], kLongDelayUs / 4), 2);
+  add(grade_of(sample["standstill_us"], kLongDelayUs / 4), 2);
   add(grade_of(sync_us(sample), kSlowSyncUs), 2);
   add(grade_of(request_us(sample), kSlowRequestUs), 2);
   return bits;

@@ -51,7 +51,7 @@ std::string what_if_command(const ClusterPast& past, const Episode& episode) {
     for (const record::Link& link : sample->links) round_trip.add(link.slowest_round_trip_us, span);
   }
   std::string command = "anchor-sim try --nodes " + std::to_string(servers);
-  if (const std::uint64_t timeout_ms = leader.peak(Figure::kElectionTimeoutMs, before)) {
+  if (const std::uint64_t timeout_ms = leader.peak("election_timeout_ms", before)) {
     command += " --election-timeout " + std::to_string(timeout_ms) + "ms";
     // The default interval needs the default timeout.
     if (timeout_ms < 300)

@@ -60,23 +60,14 @@ auto stored_fields(Item& item) {
   }
 }
 
-// Call `visit` with the name of each column, and a function that returns a reference to its value.
+// Calls `visit` with the name of each column, and a function that returns a reference to its value.
 void for_each_sample_column(const auto& visit) {
   visit("length_ms", [](auto& sample) -> auto& { return sample.length_ms; });
   visit("client_requests", [](auto& sample) -> auto& { return sample.busiest.requests; });
   visit("client_work", [](auto& sample) -> auto& { return sample.busiest.work; });
   visit("client_percent", [](auto& sample) -> auto& { return sample.busiest.percent; });
-  for (std::size_t at = 0; at < kFigureCount; ++at)
-    visit(name_of(static_cast<Figure>(at)),
-          [at](auto& sample) -> auto& { return sample.figures[at]; });
-}
-void for_each_link_column(const auto& visit) {
-  visit("slowest_round_trip_us", &Link::slowest_round_trip_us);
-  visit("oldest_pending_us", &Link::oldest_pending_us);
-  visit("match_lag", &Link::match_lag);
-  visit("disconnected", &Link::disconnected);
-  visit("clock_ahead_ms", &Link::clock_ahead_ms);
-  visit("clock_error_ms", &Link::clock_error_ms);
+  for (std::size_t at = 0; at < kFigures.size(); ++at)
+    visit(kFigures[at].name, [at](auto& sample) -> auto& { return sample.figures[at]; });
 }
 
 // --- Encoding -----------------------------------------------------------------------------------
@@ -126,7 +117,7 @@ void add_sample_columns(protozero::pbf_writer& part, const std::vector<Sample>& 
   for (const auto& [peer, rows] : links) {
     add_column(part, kColumnTag, {"member", peer}, rows,
                [](const Link* link) { return link != nullptr; });
-    for_each_link_column([&](const char* name, auto field) {
+    for_each_link_figure([&](const char* name, auto field) {
       add_column(part, kColumnTag, {name, peer}, rows, [&](const Link* link) {
         return link != nullptr ? static_cast<std::uint64_t>(link->*field) : 0;
       });
@@ -215,7 +206,7 @@ void read_link_column(const SampleColumn& column, std::vector<Sample>& samples) 
       links.push_back({column.peer});
     });
   }
-  for_each_link_column([&]<typename Field>(const char* name, Field Link::* field) {
+  for_each_link_figure([&]<typename Field>(const char* name, Field Link::* field) {
     if (column.name != name) return;
     read_column(column, samples, 0, [&](Sample& sample, std::uint64_t value) {
       constexpr auto kMost = static_cast<std::int64_t>(kLatestMs);

@@ -36,9 +36,9 @@ void CauseLog::report(const record::Sample& sample, const io::HostDelays& host, 
 
 void CauseLog::report_standstill(const record::Sample& sample, const io::HostDelays& host,
                                  Instant now) {
-  const std::uint64_t us = sample[record::Figure::kStandstillUs];
+  const std::uint64_t us = sample["standstill_us"];
   if (us < kLoggedStandstillUs || !standstills_.admits(now)) return;
-  const std::uint64_t cpu_us = sample[record::Figure::kStandstillCpuUs];
+  const std::uint64_t cpu_us = sample["standstill_cpu_us"];
   const bool busy = cpu_us >= us / 2;
   Fields fields;
   fields.add("event", busy ? log_event::kLoopBusy : log_event::kStandstill);
@@ -59,10 +59,9 @@ void CauseLog::report_standstill(const record::Sample& sample, const io::HostDel
 }
 
 void CauseLog::report_disk(const record::Sample& sample, const io::HostDelays& host, Instant now) {
-  const std::uint64_t ended_us = sample[record::Figure::kSlowestSyncUs];
-  const std::uint64_t us = std::max(ended_us, sample[record::Figure::kOldestSyncUs]);
-  const bool lasts =
-      sample[record::Figure::kSlowDisk] != 0 && Duration(us) >= io::DiskWriter::kSlowCommit;
+  const std::uint64_t ended_us = sample["slowest_sync_us"];
+  const std::uint64_t us = std::max(ended_us, sample["oldest_sync_us"]);
+  const bool lasts = sample["slow_disk"] != 0 && Duration(us) >= io::DiskWriter::kSlowCommit;
   if ((us < kLoggedSyncUs && !lasts) || !slow_syncs_.admits(now)) return;
   Fields fields;
   fields.add("event", log_event::kSlowDisk).add("duration_ms", us / 1000);

@@ -39,38 +39,34 @@ record::BusiestClient busiest_client(const monitor::ClientLoads& loads) {
 }  // namespace
 
 void note_conditions(const Node& node, Instant now, record::Sample& sample) {
-  using record::Figure;
-  const auto note = [&](Figure figure, bool holds) { sample[figure] |= holds ? 1U : 0U; };
+  const auto note = [&](record::Figure figure, bool holds) { sample[figure] |= holds ? 1U : 0U; };
   const auto trouble = node.requests().write_trouble().lasting(now);
-  note(Figure::kLeads, node.raft().is_leader());
-  note(Figure::kLeaderless, !node.raft().leader() && !node.removed());
-  note(Figure::kSlowDisk, node.disk().slow(io::DiskWriter::Clock::now()));
-  note(Figure::kStarved, node.raft().state().measurements.lag() >= raft::Measurements::kStarvedLag);
-  note(Figure::kShortOfDisk, node.disk_room().short_of_disk);
-  note(Figure::kShortOfMemory, node.memory().room() == MemoryRoom::kShort);
-  note(Figure::kOverloaded,
-       node.requests().is_overloaded(now) && trouble != WriteTrouble::kLogTooLong);
-  note(Figure::kOverQuota, trouble == WriteTrouble::kOverQuota);
-  note(Figure::kSavesSnapshot, node.snapshots().writing());
+  note("leads", node.raft().is_leader());
+  note("leaderless", !node.raft().leader() && !node.removed());
+  note("slow_disk", node.disk().slow(io::DiskWriter::Clock::now()));
+  note("starved", node.raft().state().measurements.lag() >= raft::Measurements::kStarvedLag);
+  note("short_of_disk", node.disk_room().short_of_disk);
+  note("short_of_memory", node.memory().room() == MemoryRoom::kShort);
+  note("overloaded", node.requests().is_overloaded(now) && trouble != WriteTrouble::kLogTooLong);
+  note("over_quota", trouble == WriteTrouble::kOverQuota);
+  note("saves_snapshot", node.snapshots().writing());
 }
 
 void add_node_figures(Node& node, Instant began, Instant now, record::Sample& sample) {
-  using record::Figure;
   const raft::State& state = node.raft().state();
   const NodeDelays delays(node, now - began);
   const NodeDelays::Delay syncs = delays.syncs();
-  sample[Figure::kSlowestSyncUs] = figure_us(syncs.slowest);
-  sample[Figure::kOldestSyncUs] = figure_us(syncs.oldest);
+  sample["slowest_sync_us"] = figure_us(syncs.slowest);
+  sample["oldest_sync_us"] = figure_us(syncs.oldest);
   // A follower may learn of a commit only with the next heartbeat.
-  if (sample[Figure::kLeads] != 0)
-    sample[Figure::kSlowestCommitUs] = figure_us(delays.commits().slowest);
-  sample[Figure::kSlowestStepUs] = figure_us(node.meters().slowest_steps().since(began).took);
-  sample[Figure::kOldestRequestUs] = figure_us(node.requests().oldest_age(now));
-  sample[Figure::kElectionTimeoutMs] = io::ceil_ms(state.options.election_timeout);
+  if (sample["leads"] != 0) sample["slowest_commit_us"] = figure_us(delays.commits().slowest);
+  sample["slowest_step_us"] = figure_us(node.meters().slowest_steps().since(began).took);
+  sample["oldest_request_us"] = figure_us(node.requests().oldest_age(now));
+  sample["election_timeout_ms"] = io::ceil_ms(state.options.election_timeout);
   const auto& reading = state.wall_clocks.reading();
   if (const auto own = state.wall_clocks.own(); own && reading && reading->agreed) {
-    sample[Figure::kClockAheadMs] = figure_us(*own - reading->offset) / 1000;
-    sample[Figure::kClockBehindMs] = figure_us(reading->offset - *own) / 1000;
+    sample["clock_ahead_ms"] = figure_us(*own - reading->offset) / 1000;
+    sample["clock_behind_ms"] = figure_us(reading->offset - *own) / 1000;
   }
   if (node.removed()) return;
   for (const raft::Member& member : node.raft().configuration().members) {

@@ -70,30 +70,28 @@ void Sampler::tick() {
 }
 
 void Sampler::measure_loop(Instant now) {
-  using record::Figure;
   const Duration cpu = cpu_time_of_thread();
   const Duration used = cpu - std::exchange(cpu_at_tick_, cpu);
   const Duration gap = now - std::exchange(ticked_, now);
   const Duration late = std::max(gap - Standstills::kTick, Duration());
   lateness_.add(late);
-  current_[Figure::kLoopCpuUs] += figure_us(used);
-  if (figure_us(late) <= current_[Figure::kStandstillUs]) return;
-  current_[Figure::kStandstillUs] = figure_us(late);
-  current_[Figure::kStandstillCpuUs] = figure_us(late * (100 * std::min(used, gap) / gap) / 100);
+  current_["loop_cpu_us"] += figure_us(used);
+  if (figure_us(late) <= current_["standstill_us"]) return;
+  current_["standstill_us"] = figure_us(late);
+  current_["standstill_cpu_us"] = figure_us(late * (100 * std::min(used, gap) / gap) / 100);
 }
 
 void Sampler::follow_conditions(Instant now) {
-  using record::Figure;
-  if (handlers_.stops()) current_[Figure::kStopping] = 1;
-  if (handlers_.repairs()) current_[Figure::kRepairing] = 1;
+  if (handlers_.stops()) current_["stopping"] = 1;
+  if (handlers_.repairs()) current_["repairing"] = 1;
   if (node_ == nullptr) {
-    current_[Figure::kLeaderless] = 1;
+    current_["leaderless"] = 1;
     return;
   }
   note_conditions(*node_, now, current_);
   for (const LeaderChanges::Change& change : node_->leader_changes().take()) {
-    if (change.leader.empty()) current_[Figure::kLeaderless] = 1;
-    if (change.leader == node_->raft().state().self.id.name()) current_[Figure::kLeads] = 1;
+    if (change.leader.empty()) current_["leaderless"] = 1;
+    if (change.leader == node_->raft().state().self.id.name()) current_["leads"] = 1;
     changes_.push_back({.time_ms = unix_ms_at(change.time),
                         .term = change.term.value(),
                         .leader = change.leader,
@@ -104,23 +102,22 @@ void Sampler::follow_conditions(Instant now) {
 
 // Moves the current sample to `ended_`, or extends the one that is there.
 void Sampler::end_sample(Instant now) {
-  using record::Figure;
   record::Sample sample = std::exchange(current_, {});
   sample.end_ms = unix_ms_at(now);
   sample.length_ms = std::max<std::uint64_t>(io::ceil_ms(now - began_), 1);
   const RequestTimes::Period requests = clients_.http().take_request_period();
-  sample[Figure::kWrites] = requests.writes.count();
-  sample[Figure::kWriteP99Us] = figure_us(requests.writes.p99());
-  sample[Figure::kSlowestWriteUs] = figure_us(requests.writes.longest());
-  sample[Figure::kReads] = requests.reads.count();
-  sample[Figure::kReadP99Us] = figure_us(requests.reads.p99());
-  sample[Figure::kSlowestReadUs] = figure_us(requests.reads.longest());
-  sample[Figure::kResidentBytes] = memory_.resident_bytes();
+  sample["writes"] = requests.writes.count();
+  sample["write_p99_us"] = figure_us(requests.writes.p99());
+  sample["slowest_write_us"] = figure_us(requests.writes.longest());
+  sample["reads"] = requests.reads.count();
+  sample["read_p99_us"] = figure_us(requests.reads.p99());
+  sample["slowest_read_us"] = figure_us(requests.reads.longest());
+  sample["resident_bytes"] = memory_.resident_bytes();
   if (node_ != nullptr) {
     const std::uint64_t syncs = node_->disk().commits().count();
     const std::uint64_t failures = node_->requests().failed_calls();
-    sample[Figure::kSyncs] = syncs - std::exchange(syncs_, syncs);
-    sample[Figure::kFailedRequests] = failures - std::exchange(failures_, failures);
+    sample["syncs"] = syncs - std::exchange(syncs_, syncs);
+    sample["failed_requests"] = failures - std::exchange(failures_, failures);
     add_node_figures(*node_, began_, now, sample);
     // A leader that stands still from now on may have been replaced by the next tick.
     note_conditions(*node_, now, current_);
@@ -143,17 +140,16 @@ void Sampler::await_host(Instant now) {
 }
 
 void Sampler::publish(const io::HostDelays& host, Instant now) {
-  using record::Figure;
   record::Sample sample = *std::exchange(ended_, std::nullopt);
-  sample[Figure::kRunQueueUs] = host.run_queue_us.value_or(0);
-  sample[Figure::kThrottledUs] = std::min(host.throttled_us.value_or(0), sample.length_ms * 1000);
-  sample[Figure::kMajorFaults] = host.major_faults.value_or(0);
-  sample[Figure::kCpuPressureUs] = host.cpu_pressure_us.value_or(0);
-  sample[Figure::kMemoryPressureUs] = host.memory_pressure_us.value_or(0);
-  sample[Figure::kIoPressureUs] = host.io_pressure_us.value_or(0);
-  sample[Figure::kSwappedBytes] = host.swapped_bytes.value_or(0);
-  sample[Figure::kKnowsThrottling] = host.throttled_us ? 1 : 0;
-  sample[Figure::kKnowsPressure] =
+  sample["run_queue_us"] = host.run_queue_us.value_or(0);
+  sample["throttled_us"] = std::min(host.throttled_us.value_or(0), sample.length_ms * 1000);
+  sample["major_faults"] = host.major_faults.value_or(0);
+  sample["cpu_pressure_us"] = host.cpu_pressure_us.value_or(0);
+  sample["memory_pressure_us"] = host.memory_pressure_us.value_or(0);
+  sample["io_pressure_us"] = host.io_pressure_us.value_or(0);
+  sample["swapped_bytes"] = host.swapped_bytes.value_or(0);
+  sample["knows_throttling"] = host.throttled_us ? 1 : 0;
+  sample["knows_pressure"] =
       host.cpu_pressure_us && host.memory_pressure_us && host.io_pressure_us ? 1 : 0;
   // Until this server is a member, nobody waits for its loop.
   if (node_ != nullptr) log_.report(sample, host, now);

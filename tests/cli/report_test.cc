@@ -86,8 +86,7 @@ TEST(BugReport, LeavesOutWhatIsNotListed) {
 TEST(BugReport, ManualListsEveryField) {
   const std::string page = file_text(source_path("docs/reference/bug-report-file.md"));
   std::vector<std::string_view> names = allowed_names();
-  for (std::size_t i = 0; i < record::kFigureCount; ++i)
-    names.push_back(name_of(static_cast<record::Figure>(i)));
+  for (const record::FigureRow& figure : record::kFigures) names.push_back(figure.name);
   for (const std::string_view name : names)
     EXPECT_TRUE(page.contains("`" + std::string(name) + "`")) << name;
 }

@@ -37,17 +37,17 @@ class BusyMember {
   std::uint64_t about(std::uint64_t value) { return value / 2 + random_() % value; }
 
   Sample sample() {
-    using enum Figure;
     Sample sample{.end_ms = now_ms_, .length_ms = 1000};
-    for (const Figure figure :
-         {kWrites, kReads, kSyncs, kRunQueueUs, kCpuPressureUs, kIoPressureUs, kWriteP99Us,
-          kReadP99Us, kSlowestWriteUs, kSlowestReadUs, kOldestRequestUs, kStandstillUs,
-          kSlowestStepUs, kSlowestSyncUs, kOldestSyncUs, kSlowestCommitUs})
+    for (const Figure figure : std::to_array<Figure>(
+             {"writes", "reads", "syncs", "run_queue_us", "cpu_pressure_us", "io_pressure_us",
+              "write_p99_us", "read_p99_us", "slowest_write_us", "slowest_read_us",
+              "oldest_request_us", "standstill_us", "slowest_step_us", "slowest_sync_us",
+              "oldest_sync_us", "slowest_commit_us"}))
       sample[figure] = about(5000);
-    sample[kLoopCpuUs] = about(400'000);
-    sample[kResidentBytes] = about(1 << 30);
-    sample[kElectionTimeoutMs] = 300;
-    sample[kLeads] = number_ == 1 ? 1 : 0;
+    sample["loop_cpu_us"] = about(400'000);
+    sample["resident_bytes"] = about(1 << 30);
+    sample["election_timeout_ms"] = 300;
+    sample["leads"] = number_ == 1 ? 1 : 0;
     for (int peer = 1; peer <= 5; ++peer) {
       if (peer != number_)
         sample.links.push_back({"node" + std::to_string(peer), about(2000), about(1000), about(50),

@@ -9,7 +9,6 @@ namespace anchor::incidents::incident_rules_test {
 namespace {
 
 using Stage = StagedRecords;
-using enum record::Figure;
 using enum record::Ending;
 constexpr int kAll = Stage::kAll;
 
@@ -57,22 +56,22 @@ TEST(IncidentRules, QuietRunsHaveNoIncident) {
   check({"nothing", ""}, [](Stage&) {});
   check({"distant regions", ""}, [](Stage& s) {
     s.delay(kAll, kAll, {}, 180'000);
-    s.set(kAll, {}, kWriteP99Us, 400'000);
+    s.set(kAll, {}, "write_p99_us", 400'000);
   });
   check({"a slowish disk", "", "the disk of n2 was slow all the time"},
-        [](Stage& s) { s.set(2, {}, kSlowestSyncUs, 130'000); });
+        [](Stage& s) { s.set(2, {}, "slowest_sync_us", 130'000); });
   check({"steady high load", ""}, [](Stage& s) {
-    s.set(kAll, {}, kLoopCpuUs, 950'000);
-    s.set(kAll, {}, kStandstillUs, 60'000);
-    s.set(kAll, {}, kWriteP99Us, 150'000);
+    s.set(kAll, {}, "loop_cpu_us", 950'000);
+    s.set(kAll, {}, "standstill_us", 60'000);
+    s.set(kAll, {}, "write_p99_us", 150'000);
   });
   check({"a snapshot", ""}, [](Stage& s) {
-    s.set(1, {100, 110}, kSavesSnapshot, 1);
-    s.set(1, {100, 110}, kSlowestSyncUs, 150'000);
-    s.set(kAll, {100, 110}, kWriteP99Us, 160'000);
+    s.set(1, {100, 110}, "saves_snapshot", 1);
+    s.set(1, {100, 110}, "slowest_sync_us", 150'000);
+    s.set(kAll, {100, 110}, "write_p99_us", 160'000);
   });
   check({"hiccups", ""}, [](Stage& s) {
-    s.set(1, {100, 101}, kStandstillUs, 150'000);
+    s.set(1, {100, 101}, "standstill_us", 150'000);
     s.delay(2, 3, {200, 201}, 200'000);
   });
 }
@@ -80,9 +79,9 @@ TEST(IncidentRules, QuietRunsHaveNoIncident) {
 TEST(IncidentRules, ChangesOfMembersAreNoIncident) {
   check({"bootstrap", ""}, [](Stage& s) {
     for (int member = 1; member <= 3; ++member) s.run(member).started_ms = Stage::at(0);
-    s.set(kAll, {0, 9}, kLeaderless, 1);
-    s.set(kAll, {0, 9}, kFailedRequests, 5);
-    s.set(1, {}, kLeads, 0);
+    s.set(kAll, {0, 9}, "leaderless", 1);
+    s.set(kAll, {0, 9}, "failed_requests", 5);
+    s.set(1, {}, "leads", 0);
     s.cut(kAll, kAll, {0, 8});
     s.elect(2, 8);
   });
@@ -96,7 +95,7 @@ TEST(IncidentRules, ChangesOfMembersAreNoIncident) {
     s.elect(2, 100, true);
     s.unlist(1, {100});
     s.cut(1, kAll, {100});
-    s.set(1, {100}, kLeaderless, 1);
+    s.set(1, {100}, "leaderless", 1);
     s.end(1, {200}, kKilled);
   });
 }
@@ -109,7 +108,7 @@ TEST(IncidentRules, StandstillsAreNotBlamedOnLinksOrDisks) {
          "--pause leader@10s+3000ms"},
         [](Stage& s) {
           s.freeze(1, {100, 103});
-          s.set(1, {102, 103}, kThrottledUs, 2'900'000);
+          s.set(1, {102, 103}, "throttled_us", 2'900'000);
           s.elect(2, 100);
         });
   check({"a follower", "standstill n3", "clients noticed nothing, unless they used n3"},
@@ -121,14 +120,14 @@ TEST(IncidentRules, StandstillsAreNotBlamedOnLinksOrDisks) {
   check({"one server", "standstill n1", "no writes for 5 s", 1},
         [](Stage& s) { s.freeze(1, {100, 105}); });
   check({"a CPU limit", "throttled n2", "n2 was short of processor time for 30 s"}, [](Stage& s) {
-    s.set(2, {100, 130}, kStandstillUs, 90'000);
-    s.set(2, {100, 130}, kThrottledUs, 900'000);
-    s.set(2, {100, 130}, kSlowestSyncUs, 300'000);
+    s.set(2, {100, 130}, "standstill_us", 90'000);
+    s.set(2, {100, 130}, "throttled_us", 900'000);
+    s.set(2, {100, 130}, "slowest_sync_us", 300'000);
     s.delay(2, kAll, {100, 131}, 400'000);
   });
   check({"swapping", "standstill n2", "read 900 pages"}, [](Stage& s) {
     s.freeze(2, {100, 102});
-    s.set(2, {101, 102}, kMajorFaults, 900);
+    s.set(2, {101, 102}, "major_faults", 900);
   });
 }
 
@@ -137,15 +136,15 @@ TEST(IncidentRules, DisksAndClientsAreToldApart) {
          "slow writes for 48 s (p99 1.2 s, usually 4 ms)\n"
          "syncs on n2 and n3 took up to 1.1 s; links and processors were normal"},
         [](Stage& s) {
-          for (const int member : {2, 3}) s.set(member, {100, 148}, kSlowestSyncUs, 1'100'000);
-          s.set(kAll, {100, 148}, kWriteP99Us, 1'200'000);
+          for (const int member : {2, 3}) s.set(member, {100, 148}, "slowest_sync_us", 1'100'000);
+          s.set(kAll, {100, 148}, "write_p99_us", 1'200'000);
         });
   check({"a disk hangs", "slow_disk n3", "clients noticed nothing\n"},
-        [](Stage& s) { s.set(3, {100}, kOldestSyncUs, 9'000'000); });
+        [](Stage& s) { s.set(3, {100}, "oldest_sync_us", 9'000'000); });
   check({"a disk overloads its server", "slow_disk n1"}, [](Stage& s) {
-    s.set(1, {100, 130}, kSlowestSyncUs, 900'000);
-    s.set(1, {102, 132}, kOverloaded, 1);
-    s.set(kAll, {100, 130}, kWriteP99Us, 1'200'000);
+    s.set(1, {100, 130}, "slowest_sync_us", 900'000);
+    s.set(1, {102, 132}, "overloaded", 1);
+    s.set(kAll, {100, 130}, "write_p99_us", 1'200'000);
   });
   check({"a client slows everything", "greedy_client n1",
          "the heaviest client was user batch, with 97%"},
@@ -153,11 +152,11 @@ TEST(IncidentRules, DisksAndClientsAreToldApart) {
           s.change(1, {100, 130}, [](record::Sample& sample) {
             sample.busiest = {"user", "batch", 9000, 90'000, 97};
           });
-          s.set(1, {100, 130}, kLoopCpuUs, 990'000);
-          s.set(1, {100, 130}, kStandstillUs, 200'000);
-          s.set(2, {100, 130}, kSlowestSyncUs, 600'000);
+          s.set(1, {100, 130}, "loop_cpu_us", 990'000);
+          s.set(1, {100, 130}, "standstill_us", 200'000);
+          s.set(2, {100, 130}, "slowest_sync_us", 600'000);
           s.delay(1, 3, {100, 130}, 700'000);
-          s.set(kAll, {100, 130}, kWriteP99Us, 1'200'000);
+          s.set(kAll, {100, 130}, "write_p99_us", 1'200'000);
         });
 }
 
@@ -182,7 +181,7 @@ TEST(IncidentRules, MissingEvidenceIsNamed) {
   check({"no cause", "unknown", "no cause; disks, links and processors were normal"},
         [](Stage& s) { s.elect(2, 100); });
   check({"a follower's hiccup ends no leader", "unknown"}, [](Stage& s) {
-    s.set(3, {100, 101}, kStandstillUs, 300'000);
+    s.set(3, {100, 101}, "standstill_us", 300'000);
     s.elect(2, 100);
   });
   check({"two witnesses", "unreachable n3", "there is no record of n3"}, [](Stage& s) {
@@ -251,21 +250,21 @@ TEST(IncidentRules, LongFaultsAndStormsHideNothing) {
   check({"a member stays down", "killed n3, slow_disk n2", "usually 4 ms)\nsyncs on n2"},
         [](Stage& s) {
           s.end(3, {100}, kKilled);
-          s.set(2, {300, 310}, kSlowestSyncUs, 900'000);
-          s.set(kAll, {300, 310}, kWriteP99Us, 1'200'000);
+          s.set(2, {300, 310}, "slowest_sync_us", 900'000);
+          s.set(kAll, {300, 310}, "write_p99_us", 1'200'000);
         });
   check({"no quorum", "killed n3, crashed n2", "no writes for 30 s\nn2 exited"}, [](Stage& s) {
     s.end(3, {100}, kKilled);
     s.end(2, {200, 230}, kFailed);
-    s.set(1, {200, 230}, kLeaderless, 1);
+    s.set(1, {200, 230}, "leaderless", 1);
   });
   check({"requests fail without a quorum", "killed n3, killed n2", "20 requests failed\nn2 was"},
         [](Stage& s) {
           s.end(3, {100}, kKilled);
           s.end(2, {200}, kKilled);
-          s.set(1, {200}, kLeaderless, 1);
-          s.set(1, {220, 230}, kFailedRequests, 2);
-          s.set(1, {400, 405}, kOldestRequestUs, 3'000'000);
+          s.set(1, {200}, "leaderless", 1);
+          s.set(1, {220, 230}, "failed_requests", 2);
+          s.set(1, {400, 405}, "oldest_request_us", 3'000'000);
         });
   check({"a crash loop", "crashed n3", "the worst of 20 cases"}, [](Stage& s) {
     for (int time = 100; time < 300; time += 10) s.end(3, {time, time + 5}, kCrashed);
@@ -279,16 +278,16 @@ TEST(IncidentRules, FindingsOfTheVerdictAreIncidents) {
   check({"disks", "full_disk n1 n2 n3",
          "500 requests failed\nthe disks of n1, n2 and n3 were nearly full"},
         [](Stage& s) {
-          s.set(kAll, {100, 110}, kShortOfDisk, 1);
-          s.set(1, {100, 110}, kFailedRequests, 50);
+          s.set(kAll, {100, 110}, "short_of_disk", 1);
+          s.set(1, {100, 110}, "failed_requests", 50);
         });
   check({"memory in an idle cluster", "full_memory n2", "no requests are recorded"}, [](Stage& s) {
-    s.set(kAll, {}, kWrites, 0);
-    s.set(2, {100}, kShortOfMemory, 1);
+    s.set(kAll, {}, "writes", 0);
+    s.set(2, {100}, "short_of_memory", 1);
   });
-  check({"quota", "over_quota"}, [](Stage& s) { s.set(1, {100, 110}, kOverQuota, 1); });
+  check({"quota", "over_quota"}, [](Stage& s) { s.set(1, {100, 110}, "over_quota", 1); });
   check({"repair", "damage n2"}, [](Stage& s) {
-    s.set(2, {100, 110}, kRepairing, 1);
+    s.set(2, {100, 110}, "repairing", 1);
     s.cut(2, kAll, {100, 110});
   });
   check({"other data", "state_differs n3"},
@@ -297,7 +296,7 @@ TEST(IncidentRules, FindingsOfTheVerdictAreIncidents) {
 
 TEST(IncidentRules, ClocksAreComparedAndAligned) {
   check({"a wrong clock", "wrong_clock n2", "the clock of n2 was 30 s behind the majority's"},
-        [](Stage& s) { s.set(2, {100, 200}, kClockBehindMs, 30'000); });
+        [](Stage& s) { s.set(2, {100, 200}, "clock_behind_ms", 30'000); });
   check({"a small difference", "standstill n1", "the record of n1 was moved by up to 1.9 s"},
         [](Stage& s) {
           s.freeze(1, {100, 105});

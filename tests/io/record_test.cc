@@ -66,10 +66,10 @@ TEST(RecordBlocks, CondensingKeepsSumsAndLoneSpikeDespiteLaterStorm) {
   Record written = quiet(kStart);
   for (std::uint64_t second = 1; second <= 5000; ++second) {
     Sample& sample = written.runs[0].samples.emplace_back(Sample{kStart + second * 1000, 1000});
-    sample[Figure::kWrites] = 2;
-    sample[Figure::kSlowDisk] = second == 200 || (second > 1000 && second % 2 == 0) ? 1 : 0;
+    sample["writes"] = 2;
+    sample["slow_disk"] = second == 200 || (second > 1000 && second % 2 == 0) ? 1 : 0;
   }
-  const auto symptoms = [](const Sample& sample) { return sample[Figure::kSlowDisk]; };
+  const auto symptoms = [](const Sample& sample) { return sample["slow_disk"]; };
   const auto samples =
       read_bytes(encode_record(written), {.symptoms = symptoms, .most_samples = 200})
           .runs.at(0)
@@ -79,7 +79,7 @@ TEST(RecordBlocks, CondensingKeepsSumsAndLoneSpikeDespiteLaterStorm) {
   EXPECT_EQ(samples[1].length_ms, 1000U);
   Sample all;
   for (const Sample& sample : samples) all.merge(sample);
-  EXPECT_EQ(all[Figure::kWrites], 10'000U);
+  EXPECT_EQ(all["writes"], 10'000U);
 }
 
 class RecordFolder : public testing::Test {
@@ -156,7 +156,7 @@ TEST_F(RecordFolder, StaysWithinItsLimitAndShrinksOnFullDisk) {
   ASSERT_TRUE(writer.add(quiet(kStart + 1000)));
   EXPECT_EQ(bytes() >> 20, 2U);
   Record full = quiet(kStart + 2000);
-  full.runs[0].samples[0][Figure::kShortOfDisk] = 1;
+  full.runs[0].samples[0]["short_of_disk"] = 1;
   ASSERT_TRUE(writer.add(full));
   EXPECT_EQ(bytes() >> 20, 0U);
   EXPECT_EQ(read().runs.at(0).samples.size(), 2U);
@@ -190,7 +190,7 @@ TEST_F(RecordFolder, StartWithWrongClockGetsTheTimeOfTheCluster) {
   RecordWriter writer = start(kStart + kHour);
   ASSERT_TRUE(writer.add(quiet(kStart + kHour + 1000)));
   Record corrected = quiet(kStart + 2000);
-  corrected.runs[0].samples[0][Figure::kClockAheadMs] = kHour;
+  corrected.runs[0].samples[0]["clock_ahead_ms"] = kHour;
   ASSERT_TRUE(writer.add(corrected));
   EXPECT_EQ(read().runs.at(0).started_ms, kStart);
   EXPECT_EQ(recorded_period(directory_.path()).value().until_ms, kStart + 2000);

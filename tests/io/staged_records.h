@@ -26,12 +26,12 @@ class StagedRecords {
   explicit StagedRecords(int size) {
     for (int member = 1; member <= size; ++member) {
       Sample sample{.length_ms = 1000, .busiest = {"user", "app", 50, 500, 100}};
-      sample[Figure::kWrites] = 50;
-      sample[Figure::kWriteP99Us] = 4000;
-      sample[Figure::kSlowestSyncUs] = 2000;
-      sample[Figure::kElectionTimeoutMs] = 300;
-      sample[Figure::kKnowsThrottling] = 1;
-      sample[Figure::kLeads] = member == 1 ? 1 : 0;
+      sample["writes"] = 50;
+      sample["write_p99_us"] = 4000;
+      sample["slowest_sync_us"] = 2000;
+      sample["election_timeout_ms"] = 300;
+      sample["knows_throttling"] = 1;
+      sample["leads"] = member == 1 ? 1 : 0;
       for (int peer = 1; peer <= size; ++peer) {
         if (peer != member)
           sample.links.push_back(
@@ -95,7 +95,7 @@ class StagedRecords {
     drop(member, {time.from, time.until - 1});
     change(member, time, [&](Sample& sample) {
       sample.length_ms = at(time.until) - at(time.from);
-      sample[Figure::kStandstillUs] = sample[Figure::kSlowestSyncUs] = sample.length_ms * 1000;
+      sample["standstill_us"] = sample["slowest_sync_us"] = sample.length_ms * 1000;
     });
   }
   void end(int member, Seconds time, record::Ending ending) {
@@ -110,8 +110,8 @@ class StagedRecords {
     drop(member, {0, time.until});
   }
   void elect(int member, int second, bool handed_over = false) {
-    set(kAll, {second}, Figure::kLeads, 0);
-    set(member, {second}, Figure::kLeads, 1);
+    set(kAll, {second}, "leads", 0);
+    set(member, {second}, "leads", 1);
     run(member).leader_changes.push_back({at(second) + 300, ++term_, "", true, handed_over});
     run(member).leader_changes.push_back(
         {at(second) + 600, term_, name(member), false, handed_over});

@@ -13,8 +13,6 @@
 namespace anchor::server::measured_causes_test {
 namespace {
 
-using record::Figure;
-
 TEST(MeasuredCauses, PeaksGiveLongestSinceAnyMoment) {
   io::RecentPeaks peaks;
   peaks.add(Instant(1s), 9ms);
@@ -79,19 +77,19 @@ class LogOfCauses : public testing::Test {
 };
 
 TEST_F(LogOfCauses, TellsThrottlingSwappingAndWorkApart) {
-  sample_[Figure::kStandstillUs] = 2'000'000;
+  sample_["standstill_us"] = 2'000'000;
   const auto throttled = report({.run_queue_us = 1'900'000, .throttled_us = 1'900'000});
   EXPECT_TRUE(throttled.value("message", "").contains("throttled"));
   EXPECT_FALSE(throttled.contains("io_pressure_ms"));
   EXPECT_TRUE(report({.major_faults = 500, .swapped_bytes = 4096}).dump().contains("swapping"));
-  sample_[Figure::kStandstillCpuUs] = 1'500'000;
+  sample_["standstill_cpu_us"] = 1'500'000;
   EXPECT_EQ(report().at("event"), "loop_busy");
   EXPECT_TRUE(report().is_null());
 }
 
 TEST_F(LogOfCauses, NamesPendingSyncOnceAMinute) {
   EXPECT_TRUE(report().is_null());
-  sample_[Figure::kOldestSyncUs] = 1'000'000;
+  sample_["oldest_sync_us"] = 1'000'000;
   EXPECT_EQ(report().at("event"), "slow_disk");
   EXPECT_TRUE(report().is_null());
   EXPECT_EQ(report({}, 120s).at("left_out"), 1);

@@ -170,7 +170,7 @@ TEST_F(RecordReading, NoisyRecordIsCondensedWithItsSpike) {
     for (std::uint64_t& figure : run.samples.back().figures)
       figure = random() % 8 == 0 ? 0 : random() % kSpike;
   }
-  run.samples[2900][record::Figure::kSlowestSyncUs] = kSpike;
+  run.samples[2900]["slowest_sync_us"] = kSpike;
   std::filesystem::create_directory(record::record_folder_in(folder_.path()));
   std::ofstream(record::record_file_path(folder_.path(), 1))
       << record::encode_record({.member = "n1", .runs = {run}});
@@ -180,7 +180,7 @@ TEST_F(RecordReading, NoisyRecordIsCondensedWithItsSpike) {
   reader.feed(packed);
   const record::Record read = std::move(reader).finish();
   EXPECT_TRUE(std::ranges::any_of(read.runs.at(0).samples, [&](const record::Sample& sample) {
-    return sample[record::Figure::kSlowestSyncUs] == kSpike;
+    return sample["slowest_sync_us"] == kSpike;
   }));
 }
 
