@@ -1,5 +1,6 @@
 // Finds what slows a running member down: a client, its processor or its disk.
 #include "io/incidents/found_faults.h"
+#include "io/incidents/standstill.h"
 #include "io/incidents/symptoms.h"
 #include "io/monitor/client_load.h"
 #include "io/monitor/format.h"
@@ -62,63 +63,65 @@ void find_overloads(const ClusterPast& past, FoundFaults& found) {
   for (Fault& fault : joined_faults(std::move(faults))) found.faults.push_back(std::move(fault));
 }
 
-// Where the time of a member with late timers has gone.
-struct LostTime {
-  enum class To : std::uint8_t { kUnknown, kThrottling, kWork, kOtherProcesses, kPaging };
-  To to = To::kUnknown;
-  std::string text{};
-};
-
-LostTime lost_time(const MemberPast& member, Span span, bool repeats) {
-  using enum LostTime::To;
-  const Ms lost = repeats ? span.length() : limited(member.peak("standstill_us", span) / 1000);
+// If standstills repeat, the whole span counts as lost.
+Standstill standstill_in(const MemberPast& member, Span span, bool repeats) {
+  const std::uint64_t lost_ms = repeats ? static_cast<std::uint64_t>(span.length())
+                                        : member.peak("standstill_us", span) / 1000;
+  const std::uint64_t worked_us =
+      repeats ? member.sum("loop_cpu_us", span) : member.peak("standstill_cpu_us", span);
   // Another thread reads the host's counters, so they may be one sample late.
-  const auto spent = [&](Figure figure) {
-    return limited(member.sum(figure, span.widened(0, kBlur)) / 1000);
+  const Span widened = span.widened(0, kBlur);
+  return {.lost_ms = lost_ms,
+          .throttled_ms = member.sum("throttled_us", widened) / 1000,
+          .memory_pressure_ms = member.sum("memory_pressure_us", widened) / 1000,
+          .major_faults = member.sum("major_faults", span),
+          .worked_ms = worked_us / 1000,
+          .queued_ms = member.sum("run_queue_us", span) / 1000};
+}
+
+std::string standstill_cause_text(const MemberPast& member, Span span, const Standstill& lost) {
+  using enum Standstill::Cause;
+  const auto share = [&](std::uint64_t ms) {
+    return " for " + length_text(limited(std::min(ms, lost.lost_ms))) + " of them";
   };
-  const auto share = [&](Ms time) {
-    return " for " + length_text(std::min(time, lost)) + " of them";
-  };
-  if (const Ms time = spent("throttled_us"); 5 * time >= lost)
-    return {kThrottling, "its control group was throttled" + share(time)};
-  if (const Ms time = spent("memory_pressure_us"); 2 * time >= lost)
-    return {kPaging, "it waited for memory" + share(time)};
-  // One page in 10 ms keeps a slow disk busy.
-  if (const std::uint64_t pages = member.sum("major_faults", span); 10 * limited(pages) >= lost) {
-    const std::uint64_t swapped = member.peak("swapped_bytes", span);
-    return {kPaging,
-            "it read " + std::to_string(pages) + " pages of its memory from disk" +
-                (swapped == 0 ? "" : ", and " + monitor::amount(swapped) + " were swapped out")};
-  }
-  const Ms worked = limited(
-      (repeats ? member.sum("loop_cpu_us", span) : member.peak("standstill_cpu_us", span)) / 1000);
-  const Ms queued = limited(member.sum("run_queue_us", span) / 1000);
-  if (2 * (worked + queued) >= lost) {
-    if (3 * worked >= queued) return {kWork, "its main thread was busy"};
-    return {kOtherProcesses, "it waited for a processor" + share(queued)};
+  switch (lost.cause()) {
+    case kThrottling:
+      return "its control group was throttled" + share(lost.throttled_ms);
+    case kMemoryPressure:
+      return "it waited for memory" + share(lost.memory_pressure_ms);
+    case kPaging: {
+      const std::uint64_t swapped = member.peak("swapped_bytes", span);
+      return "it read " + std::to_string(lost.major_faults) + " pages of its memory from disk" +
+             (swapped == 0 ? "" : ", and " + monitor::amount(swapped) + " were swapped out");
+    }
+    case kWork:
+      return "its main thread was busy";
+    case kOtherProcesses:
+      return "it waited for a processor" + share(lost.queued_ms);
+    case kUnknown:
+      break;
   }
   if (member.peak("knows_throttling", span) == 0)
-    return {kUnknown, "it was paused, blocked or throttled; its kernel does not report throttling"};
-  return {kUnknown, "it was not busy, throttled or swapping, so it was paused or blocked"};
+    return "it was paused, blocked or throttled; its kernel does not report throttling";
+  return "it was not busy, throttled or swapping, so it was paused or blocked";
 }
 
 void add_standstill(const MemberPast& member, Span span, const FoundFaults& found,
                     std::vector<Fault>& faults) {
-  using enum LostTime::To;
+  using enum Standstill::Cause;
   Fault fault{.cause = Cause::kStandstill,
               .span = span,
               .members = {member.name},
               .delay_us = member.peak("standstill_us", span)};
   const Ms longest = limited(fault.delay_us / 1000);
   const bool repeats = span.length() >= longest + kLasting;
-  const LostTime lost = lost_time(member, span, repeats);
-  if ((lost.to == kWork || lost.to == kOtherProcesses) && found.overloaded.overlaps(span)) return;
+  const Standstill lost = standstill_in(member, span, repeats);
+  const Standstill::Cause why = lost.cause();
+  if ((why == kWork || why == kOtherProcesses) && found.overloaded.overlaps(span)) return;
   const bool is_long = fault.delay_us >= kLongDelayUs;
   const bool starved = member.peak("starved", span) != 0;
-  fault.serious =
-      is_long || (repeats && lost.to != kWork && (lost.to != kOtherProcesses || starved));
-  if (lost.to == kThrottling ||
-      (repeats && (lost.to == kOtherProcesses || (lost.to == kUnknown && !is_long))))
+  fault.serious = is_long || (repeats && why != kWork && (why != kOtherProcesses || starved));
+  if (why == kThrottling || (repeats && (why == kOtherProcesses || (why == kUnknown && !is_long))))
     fault.cause = Cause::kThrottled;
   std::string text = member.name + " stood still for " + length_text(longest);
   if (repeats) {
@@ -131,7 +134,7 @@ void add_standstill(const MemberPast& member, Span span, const FoundFaults& foun
     // The sample was overdue, so it has ended with the standstill.
     fault.span.from = span.until - longest;
   }
-  fault.evidence = {text + ": " + lost.text};
+  fault.evidence = {text + ": " + standstill_cause_text(member, span, lost)};
   faults.push_back(std::move(fault));
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "io/incidents/standstill.h"
 #include "io/storage/disk_writer.h"
 #include "server/process/log_events.h"
 
@@ -17,13 +18,21 @@ void add_known_ms(Fields& fields, std::string_view name, io::HostDelays::Count u
   if (us) fields.add(name, *us / 1000);
 }
 
-std::string standstill_cause(std::uint64_t us, const io::HostDelays& host) {
-  // Throttling also counts as a wait for a processor, and swapping as one for the disk.
-  if (host.throttled_us >= us / 2) return "its control group was throttled; raise its CPU limit";
-  if (host.run_queue_us >= us / 2)
-    return "it waited for a processor; reduce the load on its machine";
-  if (host.memory_pressure_us >= us / 2 || (host.major_faults >= 100U && host.swapped_bytes > 0U))
-    return "it probably waited for memory; check for swapping, and its memory limit";
+const char* standstill_advice(incidents::Standstill::Cause cause) {
+  using enum incidents::Standstill::Cause;
+  switch (cause) {
+    case kThrottling:
+      return "its control group was throttled; raise its CPU limit";
+    case kMemoryPressure:
+    case kPaging:
+      return "it probably waited for memory; check for swapping, and its memory limit";
+    case kWork:
+      return "look for costly requests with 'anchorctl clients'";
+    case kOtherProcesses:
+      return "it waited for a processor; reduce the load on its machine";
+    case kUnknown:
+      break;
+  }
   return "the cause is unknown; check whether its process or machine was paused, or a disk hung";
 }
 
@@ -38,11 +47,16 @@ void CauseLog::report_standstill(const record::Sample& sample, const io::HostDel
                                  Instant now) {
   const std::uint64_t us = sample["standstill_us"];
   if (us < kLoggedStandstillUs || !standstills_.admits(now)) return;
-  const std::uint64_t cpu_us = sample["standstill_cpu_us"];
-  const bool busy = cpu_us >= us / 2;
+  const incidents::Standstill lost{.lost_ms = us / 1000,
+                                   .throttled_ms = host.throttled_us.value_or(0) / 1000,
+                                   .memory_pressure_ms = host.memory_pressure_us.value_or(0) / 1000,
+                                   .major_faults = host.major_faults.value_or(0),
+                                   .worked_ms = sample["standstill_cpu_us"] / 1000,
+                                   .queued_ms = host.run_queue_us.value_or(0) / 1000};
+  const bool busy = lost.cause() == incidents::Standstill::Cause::kWork;
   Fields fields;
   fields.add("event", busy ? log_event::kLoopBusy : log_event::kStandstill);
-  fields.add("duration_ms", us / 1000).add("cpu_ms", cpu_us / 1000);
+  fields.add("duration_ms", lost.lost_ms).add("cpu_ms", lost.worked_ms);
   add_known_ms(fields, "run_queue_ms", host.run_queue_us);
   add_known_ms(fields, "throttled_ms", host.throttled_us);
   if (host.major_faults) fields.add("major_faults", *host.major_faults);
@@ -51,10 +65,8 @@ void CauseLog::report_standstill(const record::Sample& sample, const io::HostDel
   add_known_ms(fields, "memory_pressure_ms", host.memory_pressure_us);
   add_known_ms(fields, "io_pressure_ms", host.io_pressure_us);
   if (const auto count = standstills_.take_left_out(now); count > 0) fields.add("left_out", count);
-  const std::string length = std::to_string(us / 1000) + " ms: ";
-  log_.warn(busy ? "the event loop was busy for " + length +
-                       "look for costly requests with 'anchorctl clients'"
-                 : "this server stood still for " + length + standstill_cause(us, host),
+  log_.warn((busy ? "the event loop was busy for " : "this server stood still for ") +
+                std::to_string(lost.lost_ms) + " ms: " + standstill_advice(lost.cause()),
             fields);
 }
 

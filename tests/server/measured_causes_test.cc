@@ -2,12 +2,14 @@
 
 #include <mutex>
 
+#include "io/incidents/incident.h"
 #include "io/monitor/period_durations.h"
 #include "io/monitor/recent_peaks.h"
 #include "io/record/record_reader.h"
 #include "server/process/standstills.h"
 #include "server/record/cause_log.h"
 #include "server/record/record_thread.h"
+#include "tests/io/staged_records.h"
 #include "tests/io/temporary_directory.h"
 
 namespace anchor::server::measured_causes_test {
@@ -85,6 +87,44 @@ TEST_F(LogOfCauses, TellsThrottlingSwappingAndWorkApart) {
   sample_["standstill_cpu_us"] = 1'500'000;
   EXPECT_EQ(report().at("event"), "loop_busy");
   EXPECT_TRUE(report().is_null());
+}
+
+TEST_F(LogOfCauses, AgreesWithReport) {
+  struct Case {
+    io::HostDelays host;
+    std::uint64_t cpu_us;
+    const char* logged;
+    const char* reported;
+  };
+  const std::vector<Case> cases{
+      {{.throttled_us = 900'000}, 0, "group was throttled", "group was throttled"},
+      {{.throttled_us = 900'000}, 2'000'000, "group was throttled", "group was throttled"},
+      {{.throttled_us = 300'000}, 0, "cause is unknown", "paused or blocked"},
+      {{.memory_pressure_us = 2'000'000}, 0, "waited for memory", "waited for memory"},
+      {{.major_faults = 400}, 0, "waited for memory", "400 pages"},
+      {{.major_faults = 150, .swapped_bytes = 4096}, 0, "cause is unknown", "paused or blocked"},
+      {{.run_queue_us = 1'000'000}, 1'000'000, "was busy", "was busy"},
+      {{.run_queue_us = 1'400'000}, 200'000, "waited for a processor", "waited for a processor"}};
+  Duration now{};
+  for (const Case& each : cases) {
+    incidents::StagedRecords stage(3);
+    stage.freeze(2, {100, 103});
+    stage.change(2, {102, 103}, [&](record::Sample& sample) {
+      sample["standstill_cpu_us"] = each.cpu_us;
+      sample["run_queue_us"] = each.host.run_queue_us.value_or(0);
+      sample["throttled_us"] = each.host.throttled_us.value_or(0);
+      sample["major_faults"] = each.host.major_faults.value_or(0);
+      sample["memory_pressure_us"] = each.host.memory_pressure_us.value_or(0);
+      sample["swapped_bytes"] = each.host.swapped_bytes.value_or(0);
+      sample_ = sample;
+    });
+    sample_["slowest_sync_us"] = 0;
+    const std::string logged = report(each.host, now += 120s).value("message", "");
+    EXPECT_TRUE(logged.contains(each.logged)) << logged;
+    const incidents::Findings findings = incidents::find_incidents(stage.records, {});
+    const std::string& reported = findings.incidents.at(0).evidence.at(0);
+    EXPECT_TRUE(reported.contains(each.reported)) << reported;
+  }
 }
 
 TEST_F(LogOfCauses, NamesPendingSyncOnceAMinute) {
