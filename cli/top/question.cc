@@ -2,20 +2,11 @@
 
 #include <algorithm>
 
+#include "core/base/text.h"
 #include "io/monitor/diagnosis.h"
 
 namespace anchor::cli::top {
 namespace {
-
-// Quotes a word for a shell if necessary.
-std::string quoted(const std::string& word) {
-  constexpr std::string_view kHarmless =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789@%+=:,./-_";
-  if (!word.empty() && word.find_first_not_of(kHarmless) == std::string::npos) return word;
-  std::string text = "'";
-  for (const char c : word) text += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return text + "'";
-}
 
 std::string count_of(int number, const char* what) {
   return std::to_string(number) + " " + what + (number == 1 ? "" : "s");
@@ -72,9 +63,9 @@ std::string name_of(Action action) {
 
 std::string Task::command_line() const {
   if (words.empty())
-    return "curl -X POST " + quoted((scheme.empty() ? "http://" : scheme) + endpoint + target);
+    return "curl -X POST " + shell_word((scheme.empty() ? "http://" : scheme) + endpoint + target);
   std::string line = "anchorctl";
-  for (const std::string& word : words) line += " " + quoted(word);
+  for (const std::string& word : words) line += " " + shell_word(word);
   return line;
 }
 
