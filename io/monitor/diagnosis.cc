@@ -11,7 +11,6 @@
 #include "core/raft/types/successor.h"
 #include "io/monitor/backup_age.h"
 #include "io/monitor/format.h"
-#include "io/monitor/obstructions.h"
 #include "io/monitor/quota_advice.h"
 #include "io/monitor/slowness.h"
 #include "io/monitor/troubles.h"

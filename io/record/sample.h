@@ -21,8 +21,7 @@ inline constexpr auto kFigures = std::to_array<FigureRow>({
     // Sums over the sample's time.
     {"writes", FigureRow::kSum},  // answered to this server's clients
     {"reads", FigureRow::kSum},
-    {"failed_requests",
-     FigureRow::kSum},  // for a cause in the cluster, such as no leader or no room
+    {"failed_requests", FigureRow::kSum},  // for a cause in the cluster, such as no leader
     {"syncs", FigureRow::kSum},
     {"loop_cpu_us", FigureRow::kSum},
     {"run_queue_us", FigureRow::kSum},  // the loop's thread waited for a processor

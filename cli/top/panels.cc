@@ -1,8 +1,12 @@
+#include "cli/top/panels.h"
+
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <functional>
 
-#include "cli/top/panels.h"
+#include "cli/command/output.h"
+#include "cli/top/page.h"
 #include "core/base/text.h"
 #include "io/monitor/format.h"
 
@@ -160,6 +164,51 @@ void draw_cells(const Area& area, int row, const std::vector<Column>& columns,
   }
 }
 
+constexpr int kStateColumns = 13;
+
+// Draws a progress bar: a heavy line up to `share`, and a faint one after it.
+void draw_bar(const Area& area, double share, Style style) {
+  const bool unicode = area.caps().unicode;
+  const int inside = unicode ? area.columns() : area.columns() - 2;
+  const auto full = static_cast<int>(std::lround(share * inside));
+  int column = unicode ? 0 : area.write(0, 0, "[", kFaint);
+  for (int i = 0; i < inside; ++i) {
+    if (i < full) {
+      column = area.write(0, column, unicode ? "\u2501" : "#", style);
+    } else {
+      column = area.write(0, column, unicode ? "\u2500" : ".", kFaint);
+    }
+  }
+  if (!unicode) area.write(0, column, "]", kFaint);
+}
+
+void draw_follower(const Area& row, const Node& leader, const Peer& peer, int name_columns) {
+  const std::uint64_t match_index = peer.match_index.value_or(0);
+  const std::string match = match_index > 0 ? grouped(match_index) : "-";
+  const auto [state, progress, snapshot] = replication_row(leader, peer);
+  const int right = row.columns() - kStateColumns - 1;
+  row.write(0, 2, peer.id, kStrong);
+  row.write(0, right + 1, state.text, style_of(state.tone));
+  row.write_left_of(0, right, match);
+  const int left = name_columns + 3;
+  const Area bar = row.part(0, left, {1, right - 13 - left});
+  if (snapshot.empty()) return draw_bar(bar, progress, state.tone == Tone::kBad ? kFaint : kGood);
+  draw_bar(bar, progress, kAccent);
+  const std::string text = " " + snapshot + " ";
+  bar.write(0, std::max((bar.columns() - width_of(text)) / 2, 0), text);
+}
+
+Style level_style(const std::string& level) {
+  if (level == "error") return kBad;
+  return level == "warn" ? kWarning : kFaint;
+}
+
+// Returns "01-31 14:02:07" for "2026-01-31T14:02:07.000Z".
+std::string day_and_time(const Event& event) {
+  if (event.time.size() < 19) return event.time;
+  return event.time.substr(5, 5) + " " + event.time.substr(11, 8);
+}
+
 }  // namespace
 
 int first_seen(int chosen, int count, int rows) {
@@ -197,6 +246,129 @@ void draw_nodes(const Area& area, const Model& model) {
       draw_history(area.part(row, history, {1, history_columns}), node, highest, model.moment.now);
     }
   }
+}
+
+void draw_replication(const Area& area, const Model& model) {
+  const Node* const leader = model.cluster.leader();
+  if (leader == nullptr) {
+    area.write(0, 2, "no leader answers", kFaint);
+    return;
+  }
+  std::vector<const Peer*> followers;
+  int name_columns = 2;
+  for (const Node* node : shown_nodes(model)) {
+    const Peer* const peer = leader->status->peer(node->id);
+    if (node == leader || peer == nullptr) continue;
+    followers.push_back(peer);
+    name_columns = std::clamp(width_of(peer->id), name_columns, 21);
+  }
+  if (followers.empty()) area.write(0, 2, "no followers", kFaint);
+  const auto same = std::ranges::find(followers, model.view.node, &Peer::id);
+  const int chosen = same == followers.end() ? 0 : static_cast<int>(same - followers.begin());
+  const int first = first_seen(chosen, static_cast<int>(followers.size()), area.rows());
+  for (int row = 0; row < area.rows() && first + row < static_cast<int>(followers.size()); ++row) {
+    draw_follower(area.part(row, 0, {1, area.columns()}), *leader, *followers[first + row],
+                  name_columns);
+  }
+}
+
+void draw_events(const Area& area, const Model& model) {
+  const auto events = shown_events(model);
+  if (events.empty()) area.write(0, 2, "no events yet", kFaint);
+  const int chosen = chosen_event_index(model, events);
+  const int count = static_cast<int>(events.size());
+  const int first = first_seen(chosen, count, area.rows());
+  for (int row = 0; row < area.rows() && first + row < count; ++row) {
+    const Event& event = *events[first + row];
+    std::string level = event.level;
+    for (char& c : level) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+    const bool marked = model.view.panel == Panel::kEvents && first + row == chosen;
+    if (marked) area.write(row, 0, area.caps().unicode ? "\u25b8" : ">", kAccent);
+    area.write(row, 2, day_and_time(event), kFaint);
+    area.write(row, 17, level, level_style(event.level));
+    int column = area.write(row, 23, event.node, kStrong);
+    column = area.write(row, column + 1, event.message);
+    area.write(row, column + 1, event.fields, kFaint);
+  }
+}
+
+void draw_cluster(const Area& area, const Model& model) {
+  int row = 0;
+  for (const Traffic& traffic : traffic_of(model.cluster)) {
+    area.write(row, 2, traffic.name, kFaint);
+    area.write_left_of(row, 15, traffic.rate(), kStrong);
+    area.write(row, 17, "p50", kFaint);
+    area.write_left_of(row, 27, latency(traffic.p50_us));
+    area.write(row, 29, "p99", kFaint);
+    area.write_left_of(row++, 39, latency(traffic.p99_us));
+  }
+  // Facts that do not fit below the traffic continue in further columns.
+  int left = 2;
+  int next_left = 42;
+  for (const Fact& fact : facts_of(model.cluster)) {
+    if (row >= area.rows()) {
+      row = 0;
+      left = next_left;
+      next_left += 34;
+    }
+    area.write(row, left, fact.name, kFaint);
+    area.write(row++, left + 13, fact.text);
+  }
+}
+
+void draw_keys(const Area& area, const Model& model) {
+  const KeyPage* const page = model.browser.page();
+  if (model.browser.denied())
+    area.write(0, 2, "no permission to read these keys; / selects a prefix", kFaint);
+  if (page == nullptr) return;
+  if (page->keys.empty()) area.write(0, 2, "no keys", kFaint);
+  const int count = static_cast<int>(page->keys.size());
+  const int first = first_seen(model.browser.cursor(), count, area.rows());
+  for (int row = 0; row < area.rows() && first + row < count; ++row) {
+    const KeyValue& key = page->keys[first + row];
+    const std::string revision = "rev " + grouped(key.mod_revision);
+    const bool chosen = first + row == model.browser.cursor();
+    if (chosen) area.write(row, 0, area.caps().unicode ? "\u25b8" : ">", kAccent);
+    const int room = area.columns() - width_of(revision) - 4;
+    area.part(row, 2, {1, room}).write(0, 0, key.key, chosen ? kStrong : kPlain);
+    area.write_left_of(row, area.columns() - 1, revision, kFaint);
+  }
+}
+
+void draw_value(const Area& area, const Model& model) {
+  int row = 0;
+  for (const Line& line : page_lines(model, {.kind = Page::Kind::kValue}, area.columns() - 2)) {
+    area.write(row++, 1, line.text, line.style);
+    if (row == area.rows()) return;
+  }
+}
+
+std::string title_of(Panel panel, const Model& model) {
+  const auto filtered = [](const char* title, const std::string& filter) {
+    return filter.empty() ? title : std::string(title) + "  filter: " + filter;
+  };
+  constexpr std::array kNodesInOrder{"Nodes", "Nodes by lag", "Nodes by OPS/s"};
+  switch (panel) {
+    case Panel::kNodes:
+      return filtered(kNodesInOrder[static_cast<std::size_t>(model.view.order)],
+                      model.view.node_filter);
+    case Panel::kReplication:
+      return "Replication (leader's view)";
+    case Panel::kEvents:
+      return filtered("Events", model.view.event_filter);
+    case Panel::kCluster:
+      return "Cluster";
+    case Panel::kKeys: {
+      std::string title = "Keys";
+      if (!model.browser.prefix().empty()) title += "  prefix: " + model.browser.prefix();
+      if (const auto count = model.browser.count()) title += "  (" + grouped(*count) + ")";
+      return title;
+    }
+    case Panel::kValue:
+      break;
+  }
+  const Browser::Value* const value = model.browser.value();
+  return value == nullptr ? "Value" : "Value  " + amount(value->bytes.size());
 }
 
 }  // namespace anchor::cli::top
