@@ -97,7 +97,7 @@ HttpService::Handlers Server::client_handlers() {
         .add(turns_.lag());
     sampler_.collect(metrics);
     tls_.certificates().collect(metrics);
-    const NodeStatus::Repairs known = repairs();
+    const monitor::Repairs known = repairs();
     metrics
         .gauge("repairing", "1 while this server's damaged data keeps it from voting and serving")
         .add(known.ongoing ? 1U : 0U);
@@ -293,8 +293,8 @@ std::vector<monitor::Warning> Server::warnings() const {
   return all;
 }
 
-NodeStatus::Repairs Server::repairs() const {
-  NodeStatus::Repairs known{.recent = history_.recent_count(unix_seconds())};
+monitor::Repairs Server::repairs() const {
+  monitor::Repairs known{.recent = history_.recent_count(unix_seconds())};
   if (const RepairHistory::Case* last = history_.last()) known.last = last->text;
   if (phase_) {
     const Phase::Status status = phase_->status();

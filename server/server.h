@@ -64,7 +64,7 @@ class Server {
   bool can_serve() const;
   std::vector<HealthCheck> health() const;
   std::vector<monitor::Warning> warnings() const;
-  NodeStatus::Repairs repairs() const;
+  monitor::Repairs repairs() const;
 
   // --- Becoming a member ---
   PhaseContext phase_context();

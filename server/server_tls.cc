@@ -64,11 +64,11 @@ Result<void> ServerTls::set_accepts_hosts(bool accepts) {
   return {};
 }
 
-std::optional<NodeStatus::Tls> ServerTls::status() {
+std::optional<monitor::Tls> ServerTls::status() {
   constexpr std::size_t kListedClients = 100;
   if (!options_.tls.enabled()) return std::nullopt;
-  return NodeStatus::Tls{options_.tls.transition, peers_.plain_peers(),
-                         clients_.plain_hosts(kListedClients)};
+  return monitor::Tls{options_.tls.transition, peers_.plain_peers(),
+                      clients_.plain_hosts(kListedClients)};
 }
 
 void ServerTls::use_for_peers() {

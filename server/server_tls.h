@@ -34,7 +34,7 @@ class ServerTls {
   Result<void> set_accepts_hosts(bool accepts);
 
   const CertificateFiles& certificates() const { return certificates_; }
-  std::optional<NodeStatus::Tls> status();
+  std::optional<monitor::Tls> status();
 
  private:
   void use_certificates();

@@ -3322,7 +3322,7 @@ components:
               member: {type: string}
               reason:
                 type: string
-                enum: [unreachable, old_version, no_record, unreadable, too_slow]
+                enum: [unreachable, no_record, unreadable, too_slow]
               text: {type: string}
     OperatorEvent:
       description: Besides these fields, an event has fields of its own, such as `term` and `index`.

@@ -154,7 +154,7 @@ void RecordWriter::follow_first_jump(const Run& news) {
   Run& run = newest_.runs.front();
   if (news.samples.empty() || run_ms_ >= kShortRunMs) return;
   const Sample& sample = news.samples.front();
-  if (sample[Figure::kClockAheadMs] + sample[Figure::kClockBehindMs] == 0) return;
+  if (sample["clock_ahead_ms"] + sample["clock_behind_ms"] == 0) return;
   const std::uint64_t shift = sample.end_ms - sample.length_ms - (run.started_ms + run_ms_);
   if (std::abs(static_cast<std::int64_t>(shift)) < kJumpMs) return;
   run.started_ms += shift;
@@ -169,7 +169,7 @@ Result<void> RecordWriter::write(const Record& news, bool packs) {
   if (volume->total > 0) kept_bytes = std::min(kept_bytes, volume->total / 32);
   const std::vector<Sample>& samples = newest_.runs.front().samples;
   if (volume->free < std::min(most_bytes_, kFreeBytesOfFullDisk) ||
-      (!samples.empty() && samples.back()[Figure::kShortOfDisk] != 0))
+      (!samples.empty() && samples.back()["short_of_disk"] != 0))
     kept_bytes = std::min(kept_bytes, kKeptBytesOnFullDisk);
   if (std::exchange(trimmed_to_, kept_bytes) != kept_bytes) trim(kept_bytes);
   if (volume->free < kNewestFileBytes) return failure("the disk is full");

@@ -78,14 +78,6 @@ io::HttpResponse json_response(const OrderedJson& json) {
   return response;
 }
 
-OrderedJson change_json(const std::optional<ClusterMembers::Change>& change) {
-  if (!change) return nullptr;
-  OrderedJson json{{"kind", change->kind}, {"phase", change->phase}};
-  json["id"] = change->id ? OrderedJson(*change->id) : OrderedJson(nullptr);
-  json["progress"] = change->progress ? OrderedJson(*change->progress) : OrderedJson(nullptr);
-  return json;
-}
-
 OrderedJson leader_hint(const std::optional<LeaderInfo>& leader) {
   return leader && !leader->http_address.empty() ? OrderedJson(leader->http_address)
                                                  : OrderedJson(nullptr);
@@ -116,21 +108,8 @@ std::expected<raft::AdminRequest, ApiError> parse_transfer(const io::HttpRequest
   return parse_body(request, read_transfer);
 }
 
-io::HttpResponse render_members(const ClusterMembers& members) {
-  OrderedJson json{{"cluster_id", hex16(members.cluster_id)}, {"members", OrderedJson::array()}};
-  for (const ClusterMembers::Member& member : members.members) {
-    json["members"].push_back({{"id", member.id},
-                               {"address", member.address},
-                               {"http_address", member.http_address},
-                               {"learner", member.learner},
-                               {"leader", member.leader}});
-  }
-  json["change"] = change_json(members.change);
-  if (!members.old_voters.empty()) {
-    json["old_voters"] = members.old_voters;
-    json["new_voters"] = members.new_voters;
-  }
-  return json_response(json);
+io::HttpResponse render_members(const monitor::Members& members) {
+  return json_response(monitor::members_json(members));
 }
 
 io::HttpResponse render_admin(const raft::AdminRequest& request, const Outcome& outcome,

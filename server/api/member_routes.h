@@ -28,7 +28,7 @@ std::expected<raft::AdminRequest, ApiError> parse_transfer(const io::HttpRequest
 // GET /members.
 struct MembersRequest {};
 
-io::HttpResponse render_members(const ClusterMembers& members);
+io::HttpResponse render_members(const monitor::Members& members);
 
 // Renders the answer to a change of the members or of the leader. `leader` is the leader after the
 // change, if known.

@@ -159,13 +159,13 @@ std::optional<monitor::Diagnosis> HttpService::diagnosis() const {
   return monitor::diagnose(member_->monitor.cluster());
 }
 
-NodeStatus HttpService::status() {
+monitor::Status HttpService::status() {
   const auto summary = [](const io::RecentDurations& answered) {
-    return NodeStatus::Requests{.count = answered.count(),
-                                .p50_us = static_cast<std::uint64_t>(answered.p50().count()),
-                                .p99_us = static_cast<std::uint64_t>(answered.p99().count())};
+    return monitor::Requests{.count = answered.count(),
+                             .p50_us = static_cast<std::uint64_t>(answered.p50().count()),
+                             .p99_us = static_cast<std::uint64_t>(answered.p99().count())};
   };
-  NodeStatus status = node_ != nullptr ? status_of(*node_) : NodeStatus{.node_id = id_};
+  monitor::Status status = node_ != nullptr ? status_of(*node_) : status_without_node(id_);
   status.version = program_version();
   status.build_commit = program_commit();
   http_.read_times([&](const RequestTimes& times) {
@@ -200,7 +200,7 @@ void HttpService::collect(Metrics& metrics, bool with_compression) {
   handlers_.collect(metrics);
 }
 
-io::PeerReport HttpService::report(std::uint64_t from_event) {
+ClusterMonitor::Report HttpService::report(std::uint64_t from_event) {
   // Limits the time that each peer spends on a report.
   constexpr std::uint64_t kMostEvents = 100;
   const RecentEvents& events = log_.events();
@@ -209,12 +209,12 @@ io::PeerReport HttpService::report(std::uint64_t from_event) {
     return std::get<std::string>(answer.body);
   };
   const io::HttpResponse readiness = render_health(handlers_.health(), {});
-  return {.status = body(render_status(status())),
-          .members = is_member() ? body(render_members(members_of(*node_))) : "",
-          .readiness = readiness.status == 200 ? "" : body(readiness),
-          .events = body(render_events(events, {.from = events.next_id() - count})),
-          .clients = body(render_clients({node_->requests().accounts().loads()}, node_->access(),
-                                         Caller::server()))};
+  return {.status = status(),
+          .members = is_member() ? std::optional(members_of(*node_)) : std::nullopt,
+          .others = {.readiness = readiness.status == 200 ? "" : body(readiness),
+                     .events = body(render_events(events, {.from = events.next_id() - count})),
+                     .clients = body(render_clients({node_->requests().accounts().loads()},
+                                                    node_->access(), Caller::server()))}};
 }
 
 void HttpService::turn(Instant now) {
@@ -462,9 +462,7 @@ void HttpService::answer(const ConsoleRequest& request, const ClientCall& call) 
 }
 
 void HttpService::answer(StatusRequest /*request*/, const ClientCall& call) {
-  NodeStatus shown = status();
-  shown.diagnosis = diagnosis();
-  http_.respond(call.ticket, render_status(shown));
+  http_.respond(call.ticket, render_status(status(), diagnosis()));
 }
 
 void HttpService::answer(SettingsRequest /*request*/, const ClientCall& call) {

@@ -36,10 +36,10 @@ class HttpService final : public ClientHandler {
     // Adds the metrics of this process.
     std::function<void(Metrics&)> collect;
     // Returns what /status says about TLS.
-    std::function<std::optional<NodeStatus::Tls>()> tls;
+    std::function<std::optional<monitor::Tls>()> tls;
     // Returns what needs attention for longer than a moment, and is not in other fields of /status.
     std::function<std::vector<monitor::Warning>()> warnings;
-    std::function<NodeStatus::Repairs()> repairs;
+    std::function<monitor::Repairs()> repairs;
     std::function<std::optional<std::string>()> takeover;
     // An administrator accepts insecure peer ports.
     std::function<void(const Caller&)> consents;
@@ -59,7 +59,7 @@ class HttpService final : public ClientHandler {
   // Returns the state of the cluster; nullopt unless this server is a member of one.
   std::optional<monitor::Diagnosis> diagnosis() const;
   // Returns what /status shows, without the diagnosis.
-  NodeStatus status();
+  monitor::Status status();
   // Adds the metrics that a user with the `monitor` permission gets, without etcd's series.
   void collect(Metrics& metrics) { collect(metrics, /*with_compression=*/true); }
   // Sends the output of a turn of the loop.
@@ -146,7 +146,7 @@ class HttpService final : public ClientHandler {
   std::string name_of(UserId user) const;
   void collect(Metrics& metrics, bool with_compression);
   ClusterHistory::Handlers history_handlers(io::PeerTransport& transport);
-  io::PeerReport report(std::uint64_t from_event);
+  ClusterMonitor::Report report(std::uint64_t from_event);
   bool is_member() const { return node_ != nullptr && !node_->removed(); }
   ApiError not_a_member() const;
   // Return why this server cannot take a request now, or one with a large answer; nullopt if it

@@ -22,8 +22,7 @@ int main(int argc, char** argv) {
                                 {.started_ms = record::BusyMember::kStartMs});
     for (int file = 0; file < 72 * 6; ++file) {
       record::Record news = member.next(600);
-      if (file % 30 == number * 6 - 1)
-        news.runs[0].samples[100][record::Figure::kStandstillUs] = 900'000;
+      if (file % 30 == number * 6 - 1) news.runs[0].samples[100]["standstill_us"] = 900'000;
       if (const auto added = writer.add(std::move(news)); !added) {
         std::cerr << added.error().message << '\n';
         return 1;

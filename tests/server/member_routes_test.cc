@@ -198,7 +198,7 @@ TEST(MemberAnswers, NotReadyIs409ForPromotionsAnd503Otherwise) {
 }
 
 TEST(MemberAnswers, ListsMembersAndCurrentChange) {
-  ClusterMembers members{.cluster_id = 255};
+  monitor::Members members{.cluster_id = "00000000000000ff"};
   members.members.push_back({.id = "n1",
                              .address = "10.0.0.1:9001",
                              .http_address = "10.0.0.1:8001",
@@ -216,7 +216,8 @@ TEST(MemberAnswers, ListsMembersAndCurrentChange) {
 }
 
 TEST(MemberAnswers, NamesOldAndNewVotersDuringChange) {
-  const ClusterMembers members{.old_voters = {"n1", "n2", "n3"}, .new_voters = {"n1", "n2", "n4"}};
+  const monitor::Members members{.old_voters = {"n1", "n2", "n3"},
+                                 .new_voters = {"n1", "n2", "n4"}};
   const Json json = Json::parse(text_of(render_members(members)));
   EXPECT_EQ(json.at("old_voters"), Json({"n1", "n2", "n3"}));
   EXPECT_EQ(json.at("new_voters"), Json({"n1", "n2", "n4"}));
