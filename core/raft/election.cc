@@ -6,7 +6,7 @@
 #include "core/base/assert.h"
 #include "core/raft/leader_lease.h"
 #include "core/raft/membership.h"
-#include "core/raft/placement.h"
+#include "core/replica/policy/placement.h"
 #include "core/raft/replication.h"
 #include "core/raft/waits.h"
 

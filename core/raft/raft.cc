@@ -9,7 +9,7 @@
 #include "core/raft/heartbeats.h"
 #include "core/raft/leader_lease.h"
 #include "core/raft/membership.h"
-#include "core/raft/placement.h"
+#include "core/replica/policy/placement.h"
 #include "core/raft/reads.h"
 #include "core/raft/replication.h"
 #include "core/raft/transfer.h"

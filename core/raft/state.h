@@ -28,7 +28,7 @@
 #include "core/raft/upkeep/shortage.h"
 #include "core/raft/upkeep/trust.h"
 #include "core/raft/upkeep/vote_answers.h"
-#include "core/raft/upkeep/wall_clocks.h"
+#include "core/replica/policy/wall_clocks.h"
 
 namespace anchor::raft {
 

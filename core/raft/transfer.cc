@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/raft/placement.h"
+#include "core/replica/policy/placement.h"
 #include "core/raft/waits.h"
 
 namespace anchor::raft {

@@ -1,4 +1,4 @@
-#include "core/raft/placement.h"
+#include "core/replica/policy/placement.h"
 
 #include <algorithm>
 #include <optional>

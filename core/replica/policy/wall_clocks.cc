@@ -1,4 +1,4 @@
-#include "core/raft/upkeep/wall_clocks.h"
+#include "core/replica/policy/wall_clocks.h"
 
 #include <algorithm>
 #include <utility>
