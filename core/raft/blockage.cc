@@ -79,8 +79,7 @@ bool yields_to_blockage(State& state, Leader& leader) {
   if (state.now < state.replacements.until || std::ranges::none_of(leader.followers, is_better))
     return false;
   state.replacements.begin(state.now);
-  // Otherwise its priority would bring this server back when the findings have ended.
-  state.rest.begin(state.now);
+  state.leader_news.blocked = true;
   return true;
 }
 

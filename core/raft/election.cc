@@ -6,7 +6,6 @@
 #include "core/base/assert.h"
 #include "core/raft/leader_lease.h"
 #include "core/raft/membership.h"
-#include "core/replica/policy/placement.h"
 #include "core/raft/replication.h"
 #include "core/raft/waits.h"
 
@@ -78,7 +77,9 @@ void handle_request_vote(State& state, Role& role, const Message& message,
 void become_follower(State& state, Role& role, Term term, std::optional<Peer> leader,
                      const std::string& reason) {
   if (const auto* former = std::get_if<Leader>(&role)) {
-    if (!former->transfer || !former->transfer->asked) note_deposed(state);
+    const bool handed_over = former->transfer && former->transfer->asked;
+    state.leader_news.ended =
+        handed_over ? LeaderNews::End::kHandedOver : LeaderNews::End::kDeposed;
     state.output.events.push_back(LostLeadership{state.term(), reason});
     state.snapshots.request_compaction();  // the log is no longer kept for followers
   }
@@ -127,9 +128,8 @@ void become_leader(State& state, Role& role, std::vector<ServerId> votes) {
   const auto& candidate = std::get<Candidate>(role);
   // The votes have just shown how long an answer may take.
   leader.grace += std::min(state.now - candidate.asked, kLongestTimeout);
-  if (candidate.chosen) leader.stays_until = state.now + kOperatorsChoiceLasts;
+  leader.chosen = candidate.chosen;
   follow_configuration(state, leader);
-  leader.notice_shortages(state);
   leader.uncommitted_bytes = state.log.bytes_between(state.commit_index, state.log.last().index);
   leader.first_index = append_as_leader(state, leader, NoOp{}).index;
   role = std::move(leader);

@@ -7,20 +7,6 @@
 #include "core/raft/waits.h"
 
 namespace anchor::raft {
-namespace {
-
-// Only a voter's regular pings count when they are not answered. Others just ask for the time.
-void ping_voters(State& state, bool is_regular) {
-  if (state.removed || state.trust.replaced()) return;
-  const Configuration& configuration = state.configuration();
-  for (const Member& member : configuration.members) {
-    if (member.id == state.self.id || !configuration.is_voter(member.id)) continue;
-    if (is_regular && state.is_voter()) state.measurements.note_ping(member.id);
-    state.send_without_term(member.peer(), Ping{state.now});
-  }
-}
-
-}  // namespace
 
 // --- Heartbeats ---------------------------------------------------------------------------------
 
@@ -62,16 +48,20 @@ Duration timeout_to_tell(const State& state, const Progress& progress) {
 
 // --- Pings --------------------------------------------------------------------------------------
 
+void ping_voters(State& state, bool is_regular) {
+  if (state.removed || state.trust.replaced()) return;
+  const Configuration& configuration = state.configuration();
+  for (const Member& member : configuration.members) {
+    if (member.id == state.self.id || !configuration.is_voter(member.id)) continue;
+    if (is_regular && state.is_voter()) state.measurements.note_ping(member.id);
+    state.send_without_term(member.peer(), Ping{state.now});
+  }
+}
+
 bool ping_if_due(State& state) {
   const Duration interval = state.options.ping_interval;
   const auto due = state.measurements.ping_due();
-  state.wall_clocks.follow(state.self.id, state.log.configuration(), state.now);
-  if (interval == Duration()) return false;
-  const bool needs_time = state.wall_clocks.take_question_due(state.now);
-  if (due && state.now < *due) {
-    if (needs_time) ping_voters(state, false);
-    return false;
-  }
+  if (interval == Duration() || (due && state.now < *due)) return false;
   // With a fixed pause, the pings of a process that runs periodically could always be on time.
   Random jitter(static_cast<std::uint64_t>(state.now.time_since_epoch().count()));
   state.measurements.note_pings(state.now, jitter.between(interval * 3 / 4, interval * 5 / 4));
@@ -81,19 +71,14 @@ bool ping_if_due(State& state) {
   return true;
 }
 
-void handle_ping(State& state, const Message& message, const Ping& ping) {
-  if (!state.configuration().has(message.from)) return;
-  const auto offset = state.wall_clocks.own();
-  const Duration unix_time = offset ? *offset + state.now.time_since_epoch() : Duration();
-  state.blocked_paths.heard(message.from.id, state.now);
-  state.send_without_term(message.from,
-                          Pong{ping.sent, own_fitness(state), std::max(unix_time, Duration()),
-                               state.blocked_paths.own_finding(message.from.id, state.now)});
+void answer_ping(State& state, const Peer& from, Pong pong) {
+  state.blocked_paths.heard(from.id, state.now);
+  pong.blocked_for = state.blocked_paths.own_finding(from.id, state.now);
+  state.send_without_term(from, pong);
 }
 
 void handle_pong(State& state, const Role& role, const Message& message, const Pong& pong) {
   if (!state.configuration().has(message.from)) return;
-  state.wall_clocks.add(message.from.id, pong.unix_time, pong.echo, state.now);
   state.blocked_paths.heard(message.from.id, state.now);
   state.blocked_paths.told(message.from.id, pong.blocked_for, state.now);
   if (!state.is_voter()) return;
@@ -107,7 +92,7 @@ void handle_pong(State& state, const Role& role, const Message& message, const P
     state.measurements.add_round_trip(message.from.id, state.now - pong.echo, state.now);
 }
 
-Fitness own_fitness(const State& state) {
+Fitness measured_fitness(const State& state) {
   const Measurements& measured = state.measurements;
   const Duration distance = quorum_delay(state, [&](const ServerId& id) {
     if (id == state.self.id) return Duration();
@@ -117,11 +102,9 @@ Fitness own_fitness(const State& state) {
   const auto unreached = std::ranges::count_if(
       state.configuration().voters,
       [&](const ServerId& id) { return measured.is_silent(id) || state.is_blocked(id); });
-  return {.priority = state.options.leader_priority,
-          .lag = std::min(measured.lag(), Fitness::kLongest),
+  return {.lag = std::min(measured.lag(), Fitness::kLongest),
           .sync_time = state.writes.sync_time().peak(state.now),
           .distance = distance,
-          .rests = state.now < state.rest.until || state.trust.yielded(),
           .unreached = static_cast<std::uint32_t>(unreached)};
 }
 

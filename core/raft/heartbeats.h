@@ -22,11 +22,14 @@ Duration timeout_to_tell(const State& state, const Progress& progress);
 
 // --- Pings --------------------------------------------------------------------------------------
 
-// Pings the other voters if that is due. Returns whether it was.
+// Pings the other voters. Only a voter's regular pings count when they are not answered.
+void ping_voters(State& state, bool is_regular);
+// Sends the regular pings if they are due. Returns whether they were.
 bool ping_if_due(State& state);
-void handle_ping(State& state, const Message& message, const Ping& ping);
+// Sends `pong`, completed with what this server knows about the path.
+void answer_ping(State& state, const Peer& from, Pong pong);
 void handle_pong(State& state, const Role& role, const Message& message, const Pong& pong);
-// Returns what this server says about itself in a Pong.
-Fitness own_fitness(const State& state);
+// Returns the fields of this server's Fitness that are measured. The layer above adds the others.
+Fitness measured_fitness(const State& state);
 
 }  // namespace anchor::raft

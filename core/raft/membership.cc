@@ -75,6 +75,7 @@ std::optional<AdminRefused> change_blocker(const State& state, const Leader& lea
     return AdminRefused{AdminRefusal::kChangeInProgress,
                         "leadership is being handed over to " + leader.transfer->target.name()};
   }
+  if (leader.hold) return AdminRefused{AdminRefusal::kChangeInProgress, leader.hold->reason};
   return std::nullopt;
 }
 
@@ -314,6 +315,10 @@ bool ends_catching_up(const State& state, const Leader& leader, Progress& progre
 
 bool configuration_committed(const State& state) {
   return state.log.configuration_index() <= state.commit_index;
+}
+
+bool removal_committed(const State& state) {
+  return configuration_committed(state) && !state.is_member();
 }
 
 std::expected<std::optional<LogPosition>, AdminRefused> change_members(

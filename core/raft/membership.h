@@ -27,6 +27,8 @@ void advance_membership(State& state, Leader& leader);
 
 // Returns whether the newest configuration in the log is committed.
 bool configuration_committed(const State& state);
+// Returns whether it is, and leaves this server out. A leader must then give way (4.2.2).
+bool removal_committed(const State& state);
 
 // Makes `leader.followers` match the configuration: one Progress for each member except this
 // server. Call after the leader has appended a configuration.

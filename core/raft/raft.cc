@@ -9,7 +9,6 @@
 #include "core/raft/heartbeats.h"
 #include "core/raft/leader_lease.h"
 #include "core/raft/membership.h"
-#include "core/replica/policy/placement.h"
 #include "core/raft/reads.h"
 #include "core/raft/replication.h"
 #include "core/raft/transfer.h"
@@ -18,23 +17,6 @@
 
 namespace anchor::raft {
 namespace {
-
-// Returns whether a new entry would wait behind much data that no quorum has stored for seconds.
-// Its client would then get no answer in time.
-bool is_backed_up(const State& state, const Leader& leader) {
-  constexpr std::uint64_t kMuchBytes = 256 << 10;
-  constexpr Duration kLong = 3s;
-  if (leader.uncommitted_bytes <= kMuchBytes) return false;
-  const Instant oldest = quorum_value(state.configuration(), [&](const ServerId& id) {
-    const Progress* progress = leader.follower(id);
-    if (progress == nullptr || std::holds_alternative<Probe>(progress->state))
-      return progress == nullptr || progress->answers(state.now) ? state.now : Instant();
-    if (!progress->replicating()) return Instant();
-    const auto& in_flight = std::get<Replicate>(progress->state).in_flight;
-    return in_flight.empty() ? state.now : in_flight.front().sent;
-  });
-  return state.now - oldest > kLong;
-}
 
 std::string milliseconds(Duration duration) {
   return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count()) +
@@ -69,6 +51,10 @@ bool Raft::accepts(const Message& message) const {
   return sender == nullptr || message.from.incarnation >= sender->incarnation;
 }
 
+bool Raft::accepts_from_member(const Message& message) const {
+  return !state_.trust.replaced() && accepts(message) && configuration().has(message.from);
+}
+
 // Returns whether to ignore the message because its sender was removed, and tells the sender so. A
 // removed leader is still followed while it transfers its leadership.
 bool Raft::answer_outsider(const Message& message) {
@@ -93,8 +79,7 @@ void Raft::receive(const Message& message) {
   // Only removed servers get an answer (above). The query does not count as contact with a
   // follower, because it does not show that this server's messages reach the sender.
   if (std::holds_alternative<MembershipQuery>(message.body)) return;
-  if (const auto* ping = std::get_if<Ping>(&message.body))
-    return handle_ping(state_, message, *ping);
+  if (std::holds_alternative<Ping>(message.body)) return;  // see answer_ping()
   if (const auto* pong = std::get_if<Pong>(&message.body))
     return handle_pong(state_, role_, message, *pong);
   // This comes before the term rule: a candidate must not depose a leader that is alive
@@ -245,25 +230,37 @@ void Raft::peer_unreachable(const ServerId& peer) {
   if (Progress* progress = leader->follower(peer)) progress->connection_lost();
 }
 
+Leader& Raft::as_leader() {
+  ANCHOR_ASSERT(is_leader());
+  return std::get<Leader>(role_);
+}
+
 std::expected<LogPosition, ProposalRefused> Raft::propose(Bytes command) {
   auto* leader = std::get_if<Leader>(&role_);
   if (leader == nullptr) return std::unexpected(ProposalRefused::kNotLeader);
-  if (leader->transfer) return std::unexpected(ProposalRefused::kTransferring);
-  if (leader->uncommitted_bytes + command.size() > state_.options.uncommitted_bytes ||
-      is_backed_up(state_, *leader) || !admit_write(state_, *leader, command.size())) {
-    return std::unexpected(ProposalRefused::kOverloaded);
-  }
+  if (leader->paused()) return std::unexpected(ProposalRefused::kTransferring);
   return append_as_leader(state_, *leader, Command{std::move(command)});
 }
 
 std::expected<std::optional<LogPosition>, AdminRefused> Raft::change_members(
     const AdminRequest& request) {
-  return raft::change_members(state_, std::get<Leader>(role_), request);
+  return raft::change_members(state_, as_leader(), request);
 }
 
-std::expected<ServerId, AdminRefused> Raft::transfer_leadership(
-    const std::optional<ServerId>& target, const std::string& reason) {
-  return request_transfer(state_, std::get<Leader>(role_), target, reason);
+void Raft::transfer_leadership(const ServerId& target, bool chosen, const std::string& reason) {
+  Leader& leader = as_leader();
+  if (leader.transfer && leader.transfer->target == target) {
+    leader.transfer->chosen |= chosen;
+    return;
+  }
+  const Progress* to = leader.follower(target);
+  ANCHOR_ASSERT(to != nullptr);
+  start_transfer(state_, leader, *to, chosen, reason);
+}
+
+void Raft::hold_proposals(Hold hold) {
+  ANCHOR_ASSERT(!paused());
+  as_leader().hold = std::move(hold);
 }
 
 void Raft::request_read_index(std::uint64_t context, bool lease) {
@@ -334,12 +331,15 @@ void Raft::expire_leader(Leader& leader) {
   if (leader.round == before) begin_round(state_, leader);
 }
 
+void Raft::commit() {
+  auto* leader = std::get_if<Leader>(&role_);
+  if (leader == nullptr) return;
+  advance_commit_index(state_, *leader);
+  advance_membership(state_, *leader);
+}
+
 void Raft::advance() {
-  const bool pinged = ping_if_due(state_);
-  if (auto* leader = std::get_if<Leader>(&role_)) {
-    if (pinged) hand_over_if_outdone(state_, *leader);
-    advance_leader(*leader);
-  }
+  if (auto* leader = std::get_if<Leader>(&role_)) hand_over(*leader);
   if (const auto* follower = std::get_if<Follower>(&role_)) reach_log_end(state_, *follower);
   expire_deadlines();
   if (auto* leader = std::get_if<Leader>(&role_)) {
@@ -351,22 +351,12 @@ void Raft::advance() {
   if (const auto left_out = state_.removal_index(state_.self)) be_removed(*left_out);
 }
 
-void Raft::advance_leader(Leader& leader) {
-  advance_commit_index(state_, leader);
-  leader.notice_shortages(state_);
-  advance_membership(state_, leader);
-  // After its own removal is committed, the leader transfers leadership (dissertation 4.2.2).
-  const bool leaves = configuration_committed(state_) && !state_.is_member();
-  if (leaves && !leader.transfer) {
-    if (!request_transfer(state_, leader, std::nullopt, "no longer a member of the cluster")) {
-      return become_follower(state_, role_, state_.term(), std::nullopt,
-                             "no longer a member of the cluster");
-    }
-  } else {
-    hand_over_if_unfit(state_, leader);
-  }
+// A leader whose own removal is committed stays only until it has asked a successor to campaign
+// (dissertation 4.2.2).
+void Raft::hand_over(Leader& leader) {
   advance_transfer(state_, leader);
-  if (leaves && (!leader.transfer || leader.transfer->asked)) {
+  const bool awaits_successor = leader.transfer ? !leader.transfer->asked : leader.paused();
+  if (removal_committed(state_) && !awaits_successor) {
     become_follower(state_, role_, state_.term(), std::nullopt,
                     "no longer a member of the cluster");
   }

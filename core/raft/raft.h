@@ -9,6 +9,7 @@
 
 #include "core/base/time.h"
 #include "core/raft/blockage.h"
+#include "core/raft/heartbeats.h"
 #include "core/raft/log_reads.h"
 #include "core/raft/snapshot.h"
 #include "core/raft/state.h"
@@ -19,7 +20,7 @@ namespace anchor::raft {
 
 enum class ProposalRefused : std::uint8_t {
   kNotLeader,
-  kOverloaded,
+  kOverloaded,    // only from the layer above, which decides what to admit
   kTransferring,  // the client may propose it again after the transfer
 };
 
@@ -46,6 +47,8 @@ class Raft {
   // Returns whether `message` is for this server, a correct sender could have sent it, and the
   // sender's incarnation is not older than the one in the configuration.
   bool accepts(const Message& message) const;
+  // Returns whether the sender is also a member, and this cluster has not been replaced.
+  bool accepts_from_member(const Message& message) const;
   // Sends a message for the layer above, once this server's term and vote are durable.
   void send(const Peer& to, MessageBody body) { state_.send(to, std::move(body)); }
   // Sends the answer to a forwarded request. It does not wait for the disk, since a leader that
@@ -70,9 +73,14 @@ class Raft {
   // position is committed. Requires: this server leads.
   std::expected<std::optional<LogPosition>, AdminRefused> change_members(
       const AdminRequest& request);
-  // Starts a leadership transfer and returns its target. Requires: this server leads.
-  std::expected<ServerId, AdminRefused> transfer_leadership(const std::optional<ServerId>& target,
-                                                            const std::string& reason);
+  // Starts a leadership transfer, unless one to this target is under way. `chosen`: an operator has
+  // named the target. Requires: this server leads, the target is one of its followers, and nothing
+  // else has paused it.
+  void transfer_leadership(const ServerId& target, bool chosen, const std::string& reason);
+  // Pauses this leader until release_proposals(). Requires: this server leads, and is not paused.
+  void hold_proposals(Hold hold);
+  // Requires: this server leads.
+  void release_proposals() { as_leader().hold.reset(); }
   // Requests a read index from the leader, which may be this server. Requests may be lost with a
   // leader, so the caller repeats them. With `lease` the leader may answer from its lease, without
   // asking a quorum. Requires: leader() is known, and `context` grows with each call in a boot.
@@ -91,8 +99,13 @@ class Raft {
     return raft::install_snapshot(state_, role_, file, std::move(configuration));
   }
 
-  // Commits what the step's inputs allow, and handles timeouts. Call after the inputs.
+  // Commits what the step's inputs allow, and continues a change of the members. Call after the
+  // inputs.
+  void commit();
+  // Continues a transfer, handles timeouts and confirms reads. Call after commit().
   void advance();
+  // Returns what has happened to this server's leadership since the last call.
+  LeaderNews take_leader_news() { return std::exchange(state_.leader_news, {}); }
   // Returns the answers to request_read_index since the last call.
   std::vector<ConfirmedRead> take_confirmed_reads() {
     return std::exchange(state_.confirmed_reads, {});
@@ -109,11 +122,11 @@ class Raft {
   const Log& log() const { return state_.log; }
   const Configuration& configuration() const { return state_.configuration(); }
   bool is_leader() const { return std::holds_alternative<Leader>(role_); }
-  // Returns whether this leader is transferring its leadership. It accepts no proposals meanwhile.
-  bool transferring() const {
-    const auto* leader = std::get_if<Leader>(&role_);
-    return leader != nullptr && leader->transfer.has_value();
-  }
+  // Returns null unless this server leads.
+  const Leader* leading() const { return std::get_if<Leader>(&role_); }
+  bool transferring() const { return is_leader() && leading()->transfer.has_value(); }
+  // Returns whether this server leads but accepts no proposals, because of a transfer or a hold.
+  bool paused() const { return is_leader() && leading()->paused(); }
   // Returns the latest bound on the age of committed data (reads.h); nullopt if none is known. Its
   // index may be ahead of commit_index().
   std::optional<Freshness> freshness() const;
@@ -122,31 +135,23 @@ class Raft {
 
   // --- Upkeep: what the paper leaves out --------------------------------------------------------
 
+  // Pings (heartbeats.h). The layer above answers each Ping that accepts_from_member(), because
+  // most of a Pong is its knowledge.
+  bool ping_if_due() { return raft::ping_if_due(state_); }
+  void ping_now() { ping_voters(state_, false); }
+  void answer_ping(const Peer& from, const Pong& pong) { raft::answer_ping(state_, from, pong); }
+  // Adds an event of the layer above to the output, in order with those of Raft.
+  void report(Event event) { state_.output.events.push_back(std::move(event)); }
+
   // Inputs for the classes in upkeep/, which describe them.
   void set_short_of_disk(bool now) { state_.shortage.set_disk(now); }
   void set_short_of_memory(bool now) { state_.shortage.set_memory(now); }
   void set_applies_late(bool now) { state_.shortage.set_time(now); }
-  // `offset` is the Unix time of this server's wall clock, minus the Instant.
-  void set_wall_clock(Duration offset) {
-    state_.wall_clocks.set_own(offset);
-    state_.wall_clocks.follow(state_.self.id, state_.log.configuration(), state_.now);
-  }
   void set_no_majority(bool none) { state_.trust.set_no_majority(none); }
   void set_extra_log_bytes(std::uint64_t bytes) { state_.snapshots.set_extra_log_bytes(bytes); }
   void keep_one_snapshot(bool one) { state_.snapshots.keep_one(one); }
+  void request_compaction() { state_.snapshots.request_compaction(); }
   bool take_snapshot_wanted() { return state_.snapshots.take_request(); }
-
-  // Returns whether this server leads and no quorum of voters has free disk space. Writes that need
-  // space are then refused.
-  bool quorum_short_of_disk() const {
-    const auto* leader = std::get_if<Leader>(&role_);
-    return leader != nullptr && leader->shortage.of_disk();
-  }
-  // The same for memory.
-  bool quorum_short_of_memory() const {
-    const auto* leader = std::get_if<Leader>(&role_);
-    return leader != nullptr && leader->shortage.of_memory();
-  }
 
   // Frees the memory of old entries up to `applied`, which the state machine no longer needs.
   void release_entries(Index applied) {
@@ -185,12 +190,6 @@ class Raft {
     const std::optional<Peer> led = known ? known->peer : state_.trust.last_leader();
     return !led || led == refuser;
   }
-  // Call when a member refuses this process as outdated. A leader then transfers its leadership:
-  // contradicting histories are found only under a leader whose messages every member accepts.
-  void refused_as_outdated() {
-    auto* leading = std::get_if<Leader>(&role_);
-    if (leading != nullptr) leading->refused_as_outdated = !state_.trust.yielded();
-  }
   // Returns whether cluster_replaced() would take effect.
   bool yields_to_successor() const { return !leader() && !state_.trust.last_leader(); }
   // Call when a restored or recovered cluster has replaced this one. This process then ignores all
@@ -205,6 +204,7 @@ class Raft {
   }
 
  private:
+  Leader& as_leader();
   Follower* follower_of(const Message& message, std::optional<Duration> timeout);
   void on_read_index_reply(const Message& message, const ReadIndexReply& reply);
   void on_timeout_now(const Message& message, const TimeoutNow& request);
@@ -213,7 +213,7 @@ class Raft {
 
   void expire_deadlines();
   void expire_leader(Leader& leader);
-  void advance_leader(Leader& leader);
+  void hand_over(Leader& leader);
   bool answer_outsider(const Message& message);
   void be_removed(Index configuration_index);
 

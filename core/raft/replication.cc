@@ -290,6 +290,7 @@ Instant leader_deadline(const State& state, const Leader& leader) {
   Instant due = std::min(leader.heartbeat_due, quorum_lost(state, leader));
   if (leader.commit_notice_due) due = std::min(due, *leader.commit_notice_due);
   if (leader.transfer) due = std::min(due, leader.transfer->deadline);
+  if (leader.hold) due = std::min(due, leader.hold->deadline);
   if (const auto chunk = snapshot_deadline(state, leader)) due = std::min(due, *chunk);
   return due;
 }

@@ -353,37 +353,6 @@ bool log_is_nearly_scarce(const State& state) {
   return state.log.bytes() > state.log_limit() / 16 * 7;
 }
 
-bool admit_write(State& state, Leader& leader, std::uint64_t bytes) {
-  const LogRoom room = room_of_log(state);
-  if (room != std::exchange(leader.log_room, room)) {
-    LogRoomChanged event{.term = state.term(), .room = room, .bytes = state.log.bytes()};
-    for (const auto& [id, progress] : leader.followers) {
-      if (progress.kept_log) event.kept_for.push_back(id);
-    }
-    state.output.events.push_back(std::move(event));
-    state.snapshots.request_compaction();  // retain entries only for followers sent a snapshot
-  }
-  if (room != LogRoom::kScarce) return room == LogRoom::kAmple;
-  // Limit the write rate to the remaining space divided by kRoomLasts. Allow a burst of kBurst's
-  // worth of writes, to make up for steps that run late.
-  constexpr Duration kRoomLasts = 10s;
-  constexpr Duration kLongestWait = 1s;
-  constexpr Duration kBurst = 10ms;
-  const std::uint64_t left = std::max<std::uint64_t>(1, state.log_limit() - state.log.bytes());
-  const std::uint64_t grows = bytes + entry_bytes(Entry{});
-  const auto ticks = static_cast<std::uint64_t>(kRoomLasts.count()) * grows / left;
-  const Duration wait = std::min(kLongestWait, Duration(static_cast<Duration::rep>(ticks)));
-  leader.write_due = std::max(leader.write_due, state.now - kBurst) + wait;
-  return true;
-}
-
-std::optional<Instant> writes_wait(const State& state, const Role& role) {
-  const auto* leader = std::get_if<Leader>(&role);
-  if (leader == nullptr || room_of_log(state) != LogRoom::kScarce) return std::nullopt;
-  if (leader->write_due <= state.now) return std::nullopt;
-  return leader->write_due;
-}
-
 // --- The follower -------------------------------------------------------------------------------
 
 void handle_install_snapshot(State& state, const Follower& follower,

@@ -47,12 +47,6 @@ bool install_snapshot(State& state, Role& role, const SnapshotFile& file,
 LogRoom room_of_log(const State& state);
 // Returns whether a leader would soon delay writes unless the log is cut.
 bool log_is_nearly_scarce(const State& state);
-// Returns whether a write may be appended: false if the log already exceeds its limit.
-// While room is scarce, because no snapshot is finished or the log is kept for a follower, each
-// write delays the next one.
-bool admit_write(State& state, Leader& leader, std::uint64_t bytes);
-// Returns until when this leader delays writes; nullopt if it does not, or is not the leader.
-std::optional<Instant> writes_wait(const State& state, const Role& role);
 
 // --- Every server -------------------------------------------------------------------------------
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <variant>
 #include <vector>
 
@@ -28,7 +28,6 @@
 #include "core/raft/upkeep/shortage.h"
 #include "core/raft/upkeep/trust.h"
 #include "core/raft/upkeep/vote_answers.h"
-#include "core/replica/policy/wall_clocks.h"
 
 namespace anchor::raft {
 
@@ -39,8 +38,8 @@ struct Promise {
   Instant until{};
 };
 
-// A time in which a server is not chosen as the leader. Each is twice as long as the last, unless
-// that ended long ago (placement.h).
+// A time in which something is not tried again. Each is twice as long as the last, up to `longest`,
+// unless the last one ended more than `memory` ago.
 struct Rest {
   // Returns the length of a rest that begins now.
   Duration next(Instant now) const {
@@ -53,11 +52,26 @@ struct Rest {
     until = now + last;
   }
 
-  Duration first = std::chrono::minutes(10);
-  Duration longest = std::chrono::days(30);
-  Duration memory = std::chrono::days(1);
+  Duration first{};
+  Duration longest{};
+  Duration memory{};
   Instant until{};
   Duration last{};
+};
+
+// What has happened to this server's leadership, for the layer above (Raft::take_leader_news).
+struct LeaderNews {
+  enum class End : std::uint8_t {
+    kHandedOver,  // it had asked a successor to campaign
+    kDeposed,
+  };
+
+  // TimeoutNow was sent, and the transfer's deadline was put off by `extension` for the vote.
+  bool asked_successor = false;
+  Duration extension{};
+  // The leader has given way because its paths are blocked (blockage.h).
+  bool blocked = false;
+  std::optional<End> ended{};
 };
 
 // The state of a server in every role (dissertation figure 3.1), and the current step's output.
@@ -88,18 +102,12 @@ struct State {
   // A committed configuration has removed this server permanently, so it does not campaign.
   bool removed = false;
 
-  // For slow links, disks and processes (waits.h, placement.h).
+  // For slow links, disks and processes (waits.h).
   Measurements measurements;
-  WallClocks wall_clocks;
   // The election timeout in force. Invariant: not below the configured one.
   Duration timeout = options.election_timeout;
   // The number of terms that this server has entered since it last knew a leader.
   std::uint64_t terms_without_leader = 0;
-  Rest rest{};
-  // When this server has last lost its leadership without handing it over.
-  std::optional<Instant> deposed{};
-  // The servers to which this one has tried to move its leadership of its own accord.
-  std::map<ServerId, Rest> tried_successors;
   // For paths that drop large messages (blockage.h). A leader does not step down for them again
   // during `replacements`.
   BlockedPaths blocked_paths;
@@ -114,6 +122,7 @@ struct State {
 
   Output output;
   std::vector<ConfirmedRead> confirmed_reads;
+  LeaderNews leader_news;
 
   Term term() const { return hard_state.term; }
   const Configuration& configuration() const { return *log.configuration(); }
@@ -218,22 +227,21 @@ struct Candidate {
 // A leadership transfer (dissertation 3.10). The leader accepts no proposals until the target leads
 // or the deadline has passed.
 struct Transfer {
-  enum class Cause : std::uint8_t {
-    kChosen,    // an operator has named the target
-    kSentAway,  // an operator or a shutdown wants any other leader
-    kUnfit,     // the leader is stalled, starved or far away
-    kOther,
-  };
-
   ServerId target;
   Instant deadline;
-  Cause cause = Cause::kOther;
+  // An operator has named the target (TimeoutNow::chosen).
+  bool chosen = false;
   // TimeoutNow was sent.
   bool asked = false;
-  // The leader only holds proposals back, to measure its distance without them (placement.h).
-  bool is_trial = false;
-  // When the trial's last entries were committed.
-  std::optional<Instant> drained{};
+};
+
+// A time in which a leader accepts no proposals and no changes of the members, so that its links
+// become idle. The layer above begins and ends it.
+struct Hold {
+  // The leader takes a step at this time, in which the layer above must end the hold.
+  Instant deadline;
+  // Why changes of the members are refused.
+  std::string reason;
 };
 
 struct Leader {
@@ -247,11 +255,7 @@ struct Leader {
     return found == followers.end() ? nullptr : &found->second;
   }
 
-  // Call when the followers, or what they have reported, may have changed.
-  void notice_shortages(State& state) {
-    shortage.update({state.configuration(), state.shortage, followers, state.now - state.timeout},
-                    state.term(), state.output.events);
-  }
+  bool paused() const { return transfer || hold; }
 
   Followers followers{};
   Instant heartbeat_due{};
@@ -271,27 +275,14 @@ struct Leader {
   // Invariant: the sum over the entries above the commit index.
   std::uint64_t uncommitted_bytes = 0;
   Reads reads{};
+  // Invariant: at most one of these two is set.
   std::optional<Transfer> transfer{};
+  std::optional<Hold> hold{};
+  // An operator has named this server as the target of the transfer that it has won.
+  bool chosen = false;
 
-  QuorumShortage shortage{};
-  // `log_room` is the space that the log had at the last proposal. While space is scarce, the next
-  // client write waits until `write_due`.
-  LogRoom log_room{};
-  Instant write_due{};
   // When the next snapshot chunk may be sent.
   Instant chunk_due{};
-  // A member refuses this process as outdated, and so ignores its messages.
-  bool refused_as_outdated = false;
-  // When an unfit leader may next try to transfer its leadership.
-  Instant next_transfer_attempt{};
-  // No move for priority or speed begins before then, after an operator's choice.
-  Instant stays_until{};
-  // In how many more rounds of pings a better voter was found than was not.
-  int outdone = 0;
-  // In one of those rounds, the leader's own entries could explain its distance.
-  bool distance_in_doubt = false;
-  // In one of those rounds, this process was short of processor time.
-  bool was_starved = false;
   // Since when blocked paths have kept this leader from a quorum (blockage.h).
   std::optional<Instant> blocked_since{};
   // When to update the member records next.

@@ -1,22 +1,12 @@
 #include "core/raft/transfer.h"
 
 #include <algorithm>
-#include <utility>
 
-#include "core/replica/policy/placement.h"
+#include "core/base/assert.h"
 #include "core/raft/waits.h"
 
 namespace anchor::raft {
 namespace {
-
-void begin_rest(State& state, Transfer::Cause cause) {
-  Rest& rest = state.rest;
-  if (cause == Transfer::Cause::kSentAway) {
-    if (state.now - rest.until > rest.memory) rest.last = {};
-    rest.until = std::max(rest.until, state.now + kOperatorsChoiceLasts);
-  }
-  if (cause == Transfer::Cause::kUnfit) rest.begin(state.now);
-}
 
 // Returns how long to allow for the target to store the entries that it has, and then its vote.
 Duration wait_for_writes(const State& state, const Progress& to) {
@@ -28,65 +18,36 @@ Duration wait_for_writes(const State& state, const Progress& to) {
 
 // Catching up may have used most of the transfer's time. If the leader took writes again before the
 // target asks for votes, the target would depose it, and then lose the election.
-void leave_time_for_vote(const State& state, Leader& leader, const Progress& target) {
+void leave_time_for_vote(State& state, Leader& leader, const Progress& target) {
   const Duration lacking = state.now + wait_for_writes(state, target) - leader.transfer->deadline;
   if (lacking <= Duration()) return;
   leader.transfer->deadline += lacking;
-  leader.next_transfer_attempt += lacking;
+  state.leader_news.extension = lacking;
 }
 
 }  // namespace
 
-std::expected<ServerId, AdminRefused> request_transfer(State& state, Leader& leader,
-                                                       const std::optional<ServerId>& target,
-                                                       const std::string& reason) {
-  if (leader.transfer && leader.transfer->is_trial) leader.transfer.reset();
-  if (leader.transfer) {
-    if (target == leader.transfer->target) leader.transfer->cause = Transfer::Cause::kChosen;
-    if (!target || *target == leader.transfer->target) return leader.transfer->target;
-    return refused(AdminRefusal::kChangeInProgress,
-                   "leadership is being handed over to " + leader.transfer->target.name());
-  }
-  const Progress* to = nullptr;
-  if (!target) {
-    to = best_successor(state, leader);
-    if (to == nullptr) return refused(AdminRefusal::kNotReady, "no other voter answers promptly");
-  } else if (*target == state.self.id) {
-    leader.stays_until = state.now + kOperatorsChoiceLasts;
-    return *target;
-  } else {
-    to = leader.follower(*target);
-    if (to == nullptr) {
-      return refused(AdminRefusal::kNotFound, "there is no member " + target->name());
-    }
-    if (!std::ranges::binary_search(state.configuration().voters, *target)) {
-      return refused(AdminRefusal::kNotReady, target->name() + " is not a voter");
-    }
-    if (to->awaits_snapshot()) {
-      return refused(AdminRefusal::kNotReady, target->name() + " is waiting for a snapshot");
-    }
-    if (to->being_repaired)
-      return refused(AdminRefusal::kNotReady, target->name() + " is being repaired");
-    if (!is_prepared(state, leader, *to)) {
-      return refused(AdminRefusal::kNotReady, target->name() + " does not answer promptly");
-    }
-  }
-  start_transfer(state, leader, *to, target ? Transfer::Cause::kChosen : Transfer::Cause::kSentAway,
-                 reason);
-  return to->peer.id;
+bool is_prepared(const State& state, const Leader& leader, const Progress& progress) {
+  if (progress.awaits_snapshot() || progress.being_repaired) return false;
+  const auto* replicating = std::get_if<Replicate>(&progress.state);
+  if (replicating == nullptr || !progress.heard_within(progress.timeout / 2, state.now))
+    return false;
+  return replicating->in_flight.empty() ||
+         state.now - replicating->in_flight.front().sent <
+             progress.timeout / 2 + 2 * commit_time(state, leader);
 }
 
-void start_transfer(State& state, Leader& leader, const Progress& to, Transfer::Cause cause,
+void start_transfer(State& state, Leader& leader, const Progress& to, bool chosen,
                     const std::string& reason) {
+  ANCHOR_ASSERT(!leader.paused());
   const Duration writes = wait_for_writes(state, to);
   leader.transfer =
-      Transfer{.target = to.peer.id, .deadline = state.now + to.timeout + writes, .cause = cause};
+      Transfer{.target = to.peer.id, .deadline = state.now + to.timeout + writes, .chosen = chosen};
   state.output.events.push_back(TransferStarted{state.term(), to.peer.id, reason});
 }
 
 void advance_transfer(State& state, Leader& leader) {
-  if (leader.transfer && leader.transfer->is_trial) advance_trial(state, leader);
-  if (!leader.transfer || leader.transfer->is_trial) return;
+  if (!leader.transfer) return;
   Transfer& transfer = *leader.transfer;
   const Progress* target = leader.follower(transfer.target);
   if (state.now >= transfer.deadline || target == nullptr) {
@@ -105,8 +66,8 @@ void advance_transfer(State& state, Leader& leader) {
   leave_time_for_vote(state, leader, *target);
   transfer.asked = true;
   leader.lease_given_up = true;
-  state.send(target->peer, TimeoutNow{.chosen = transfer.cause == Transfer::Cause::kChosen});
-  begin_rest(state, transfer.cause);
+  state.send(target->peer, TimeoutNow{.chosen = transfer.chosen});
+  state.leader_news.asked_successor = true;
 }
 
 bool is_transfer_vote_request(const State& state, const Role& role, const Message& message) {

@@ -1,23 +1,20 @@
 #pragma once
 
-#include <expected>
-#include <optional>
 #include <string>
 
 #include "core/raft/state.h"
-#include "core/raft/types/admin.h"
 
 namespace anchor::raft {
 
-// Leadership transfer (dissertation 3.10).
+// Leadership transfer (dissertation 3.10). The layer above decides when to transfer, and to whom.
+// No choice of a target is unsafe: the target still has to win an election.
 
-// Starts the transfer that an operator or a shutdown asks for, and returns its target. Without a
-// target it chooses the best successor, and this process then rests (placement.h).
-std::expected<ServerId, AdminRefused> request_transfer(State& state, Leader& leader,
-                                                       const std::optional<ServerId>& target,
-                                                       const std::string& reason);
-// Requires: no transfer is under way.
-void start_transfer(State& state, Leader& leader, const Progress& to, Transfer::Cause cause,
+// Returns whether a transfer to the follower is likely to succeed: the follower answers, stores
+// entries about as promptly as a quorum, and needs neither a snapshot nor a repair.
+bool is_prepared(const State& state, const Leader& leader, const Progress& progress);
+
+// Requires: the leader is not paused.
+void start_transfer(State& state, Leader& leader, const Progress& to, bool chosen,
                     const std::string& reason);
 
 // Sends TimeoutNow once the target has acknowledged the leader's whole log. Aborts the transfer at

@@ -115,7 +115,7 @@ void Replica::advance() {
   digests_.propose(state_);
   reads_.ask_leader(state_, requests_);
   leases_.confirm_leadership(state_);
-  state_.raft.advance();
+  state_.policy.advance(state_.raft);
   apply_committed();
   if (state_.awaits_raise()) advance_raise();
   serve_reads();
@@ -170,7 +170,7 @@ void Replica::take(const PeerMessage& input) {
       received_forwards_.return_all(state_);
     }
     const bool served = serves();
-    raft.receive(message);
+    state_.policy.receive(raft, message);
     const auto* part = std::get_if<raft::InstallSnapshot>(&message.body);
     if (part != nullptr && raft.state().snapshots.receiving() == part->file)
       make_room_for(part->file);
@@ -326,7 +326,7 @@ void Replica::propose(const Proposer& proposer, const LeaderRequest& request) {
   std::optional<Outcome> outcome;
   if (const auto* admin = std::get_if<raft::AdminRequest>(&proposal)) {
     outcome = refuse_administrator(state_, caller);
-    auto done = outcome ? std::nullopt : administration_.begin(state_.raft, proposer, *admin);
+    auto done = outcome ? std::nullopt : administration_.begin(state_, proposer, *admin);
     if (done) outcome = AdminDone{*std::move(done)};
   } else if (!serves()) {
     outcome = NotApplied{Refusal::kOverloaded};

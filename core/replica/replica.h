@@ -47,6 +47,8 @@ class Replica {
 
   // For status and for checkers. The references are valid until the next step.
   const raft::Raft& raft() const { return state_.raft; }
+  const WallClocks& wall_clocks() const { return state_.policy.wall_clocks(); }
+  const WriteAdmission& admission() const { return state_.policy.admission(); }
   const kv::Store& store() const { return state_.store; }
   raft::Index applied_index() const { return state_.applied_index; }
   // Returns the maximum age of the data at the last step: the state includes everything committed
@@ -80,13 +82,13 @@ class Replica {
   void take(const PeerMessage& input);
   void take(const ClientRequest& input);
   void take(const ClientGone& input) { requests_.client_gone(state_, input); }
-  void take(const Persisted& input) { state_.raft.persisted(input.id); }
+  void take(const Persisted& input) { state_.policy.persisted(state_.raft, input.id); }
   void take(const PeerUnreachable& input);
   void take(const PeerMessageGrows& input) { state_.raft.message_grows(input.peer); }
   void take(const PeerTimedOut& input) { state_.raft.peer_timed_out(input.peer); }
   void take(const PeerConnected& input) { state_.raft.connected(input.start); }
   void take(const PeerDisconnected& input) { state_.raft.disconnected(input.start); }
-  void take(const RefusedAsOutdated& /*input*/) { state_.raft.refused_as_outdated(); }
+  void take(const RefusedAsOutdated& /*input*/) { state_.policy.placement().refused_as_outdated(); }
   void take(const raft::DiskDamage& input) { state_.raft.mend(input, state_.applied_index); }
   void take(const PeerDamaged& input) { state_.raft.peer_is_damaged(input.peer, input.certainly); }
   void take(const ClusterReplaced& input);
@@ -94,7 +96,7 @@ class Replica {
   void take(MemoryRoom input);
   void take(const SmallestMemory& input) { state_.smallest_memory = input; }
   void take(const WallClock& input) {
-    state_.raft.set_wall_clock(input.since_epoch - state_.now.time_since_epoch());
+    state_.policy.set_wall_clock(state_.raft, input.since_epoch - state_.now.time_since_epoch());
   }
   void take(const EntriesRead& input) { state_.raft.entries_read(input.read, input.entries); }
   void take(const Stopping& input);

@@ -144,7 +144,7 @@ struct SmallestMemory {
 };
 
 // The Unix time of this step. Send it at the start, and when the system's clock was set. See
-// raft::WallClocks.
+// WallClocks.
 struct WallClock {
   Duration since_epoch{};
 };

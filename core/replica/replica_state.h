@@ -16,6 +16,7 @@
 #include "core/raft/raft.h"
 #include "core/raft/types/raft_options.h"
 #include "core/replica/leases/pause_grace.h"
+#include "core/replica/policy/raft_policy.h"
 #include "core/replica/replica_io.h"
 #include "core/replica/requests/unapplied_work.h"
 #include "core/replica/upkeep/log_dates.h"
@@ -93,7 +94,7 @@ struct ReplicaState {
   // Returns whether this server, as leader, would accept writes. While it would not, sessions and
   // leases must not expire, because clients cannot renew them.
   bool accepts_writes() const {
-    return !stopping && !raft.transferring() && serves() && !awaits_raise();
+    return !stopping && !raft.paused() && serves() && !awaits_raise();
   }
   // Proposes a command of the leader itself. Returns whether it is in the log now.
   bool propose(const kv::Command& command) {
@@ -101,7 +102,7 @@ struct ReplicaState {
   }
   // Proposes an encoded command.
   std::expected<raft::LogPosition, raft::ProposalRefused> append(const Bytes& command) {
-    return dates.propose(raft, command, now);
+    return dates.propose(raft, policy, command, now);
   }
 
   // Replaces the store. Later steps free the old one.
@@ -120,12 +121,12 @@ struct ReplicaState {
   // Returns until when this leader delays writes, because its log is nearly full; nullopt if it
   // does not.
   std::optional<Instant> writes_delayed_until() const {
-    return raft::writes_wait(raft.state(), raft.role());
+    return policy.admission().delayed_until(raft);
   }
 
   // Returns whether a request of this lane may be proposed now. Requires: this server leads.
   bool admits(Lane lane) const {
-    if (raft.transferring()) return false;
+    if (raft.paused()) return false;
     if (lane == Lane::kNoCommand) return true;
     return !awaits_raise() && unapplied.admits(lane, raft) && !writes_delayed_until();
   }
@@ -133,6 +134,7 @@ struct ReplicaState {
   const ReplicaOptions options;
   Instant now;  // the time of this step
   raft::Raft raft;
+  RaftPolicy policy;
   kv::Store store;
   // The newest entry that `store` includes. Invariant: all later entries are in memory.
   raft::Index applied_index;

@@ -27,7 +27,7 @@ Node::Node(uv_loop_t* loop, const Options& options, io::DataDirectory& directory
       leader_known_at_(boottime_now()),
       compression_(loop, replica_.store(), [this](Input input) { take(std::move(input)); }),
       memory_(replica_, memory),
-      clock_(raft(), log),
+      clock_(replica_, log),
       files_(loop, directory, *store_, replica_, log,
              {.input = [this](Input input) { take(std::move(input)); },
               .disk_failed = handlers.disk_failed,

@@ -54,7 +54,7 @@ std::optional<WallClock> NodeClock::input_for(Instant now) {
 }
 
 void NodeClock::tick() {
-  if (!raft_.leader()) return;
+  if (!replica_.raft().leader()) return;
   const auto found = warning();
   if (std::exchange(differs_, found.has_value()) == found.has_value()) return;
   if (!found) return log_.info("the clock of this machine agrees with the other members again");
@@ -66,7 +66,7 @@ NodeClock::Time NodeClock::cluster_time() const {
   const auto seconds = [now](Duration offset) {
     return static_cast<std::uint64_t>(std::max(offset + now.time_since_epoch(), Duration()) / 1s);
   };
-  const raft::WallClocks::Reading reading = clocks().reading_with(wall_clock_offset(now));
+  const WallClocks::Reading reading = clocks().reading_with(wall_clock_offset(now));
   return {seconds(reading.offset),
           reading.reached ? seconds(std::min(*reading.reached, reading.offset)) : 0};
 }
@@ -75,7 +75,7 @@ NodeClock::Time NodeClock::cluster_time() const {
 std::optional<monitor::Warning> NodeClock::warning() const {
   const auto own = clocks().own();
   const auto& reading = clocks().reading();
-  if (!own || !reading || !raft_.leader()) return std::nullopt;
+  if (!own || !reading || !replica_.raft().leader()) return std::nullopt;
   if (reading->agreed) return clock_warning(*own - reading->offset, "the majority's");
   for (const auto& [id, clock] : clocks().of_others()) {
     if (!clock.counts_until) continue;

@@ -3,14 +3,13 @@
 #include <cstdint>
 #include <optional>
 
-#include "core/raft/raft.h"
-#include "core/replica/replica_io.h"
+#include "core/replica/replica.h"
 #include "io/monitor/answers.h"
 #include "server/process/server_log.h"
 
 namespace anchor::server {
 
-// Reads the machine's wall clock for the replica, tells the cluster's time (raft::WallClocks), and
+// Reads the machine's wall clock for the replica, tells the cluster's time (WallClocks), and
 // reports a clock that jumps or differs.
 class NodeClock {
  public:
@@ -22,7 +21,7 @@ class NodeClock {
     std::uint64_t reached_s = 0;
   };
 
-  NodeClock(const raft::Raft& raft, Log& log) : raft_(raft), log_(log) {}
+  NodeClock(const Replica& replica, Log& log) : replica_(replica), log_(log) {}
 
   // Returns the input for a step at `now`; nullopt if the replica knows the clock already.
   std::optional<WallClock> input_for(Instant now);
@@ -33,9 +32,9 @@ class NodeClock {
   std::optional<monitor::Warning> warning() const;
 
  private:
-  const raft::WallClocks& clocks() const { return raft_.state().wall_clocks; }
+  const WallClocks& clocks() const { return replica_.wall_clocks(); }
 
-  const raft::Raft& raft_;
+  const Replica& replica_;
   Log& log_;
   LogLimit jumps_{5, 60s};
   bool differs_ = false;

@@ -164,14 +164,14 @@ void AllChecks::check_transfer(const Node& node, const Output& output) {
   for (const raft::Event& event : output.events) {
     if (std::holds_alternative<raft::TransferStarted>(event)) began = raft.state().now;
   }
-  if (!raft.transferring()) {
+  if (!raft.paused()) {
     began = Instant::max();
     return;
   }
-  const raft::Transfer& transfer = *std::get<raft::Leader>(raft.role()).transfer;
-  const Instant deadline = transfer.deadline;
-  // A trial has no event.
-  if (transfer.is_trial) began = std::min(began, raft.state().now);
+  const raft::Leader& leader = *raft.leading();
+  const Instant deadline = leader.hold ? leader.hold->deadline : leader.transfer->deadline;
+  // A hold has no event.
+  if (leader.hold) began = std::min(began, raft.state().now);
   // The target's disk gets time for catching up, and then for its vote.
   const Duration longest = std::max(raft.state().options.election_timeout, raft::kLongestTimeout) +
                            2 * raft::kLongestDiskWait;

@@ -120,7 +120,7 @@ void check_leases(const std::vector<Node>& nodes, const Node& stepped, const Out
 void check_cluster_time(const std::vector<Node>& nodes, const Node& stepped, const Setup& setup,
                         Instant now) {
   const auto was_set = [](const Node& node) { return node.wall_clock_error.has_value(); };
-  const raft::WallClocks& clocks = stepped.replica->raft().state().wall_clocks;
+  const WallClocks& clocks = stepped.replica->wall_clocks();
   const auto& reading = clocks.reading();
   if (std::ranges::none_of(nodes, was_set) || !reading || !reading->reached) return;
   const auto is_correct = [&](const raft::ServerId& id) {

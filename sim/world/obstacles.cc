@@ -154,7 +154,7 @@ bool Obstacles::all_is_well() const {
     if (node.number != *leader && !is_in_touch(node, state_.nodes[*leader])) return false;
     return known && known->peer.id == state_.nodes[*leader].id && !node.paused && !node.doom &&
            !node.stopping && node.slow_disk == Duration() && !node.sync && !node.starved &&
-           node.room == Room::kAmple && !node.replica->raft().transferring();
+           node.room == Room::kAmple && !node.replica->raft().paused();
   });
 }
 

@@ -46,6 +46,7 @@ void check_leader(const State& state, const Leader& leader) {
   ANCHOR_ASSERT(leader.first_index < state.log.base().index ||
                 state.log.contains({leader.first_index, state.term()}));
   ANCHOR_ASSERT(state.log.last().term == state.term());
+  ANCHOR_ASSERT(!leader.transfer || !leader.hold);
   ANCHOR_ASSERT(leader.rounds_began.size() <= leader.round.value());
   std::uint64_t bytes = 0;
   for (Index index = state.commit_index.next(); index <= state.log.last().index; ++index) {

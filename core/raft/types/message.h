@@ -167,7 +167,7 @@ struct Ping {
   friend bool operator==(const Ping&, const Ping&) = default;
 };
 
-// How well a voter would lead (placement.h).
+// How well a voter would lead (core/replica/policy/placement.h).
 struct Fitness {
   static constexpr Duration kLongest = 60s;
 

@@ -1,8 +1,7 @@
 #pragma once
 
 #include <utility>
-#include <vector>
-#include "core/raft/types/progress.h"
+
 #include "core/raft/types/step.h"
 
 namespace anchor::raft {
@@ -32,27 +31,6 @@ class Shortage {
   bool memory_ = false;
   bool time_ = false;
   bool shrink_due_ = false;
-};
-
-// Whether a leader refuses writes that need space, because the voters with room are not a quorum.
-class QuorumShortage {
- public:
-  struct Reports {
-    const Configuration& configuration;
-    const Shortage& own;
-    const Followers& followers;
-    // A follower that was not heard after this time is unreachable.
-    Instant heard_after;
-  };
-
-  bool of_disk() const { return disk_; }
-  bool of_memory() const { return memory_; }
-  // Adds an event for each change.
-  void update(const Reports& reports, Term term, std::vector<Event>& events);
-
- private:
-  bool disk_ = false;
-  bool memory_ = false;
 };
 
 }  // namespace anchor::raft

@@ -46,17 +46,11 @@ class Trust {
   Index dropped() const { return dropped_; }
   void mark_dropped(Index lowest) { dropped_ = lowest; }
 
-  // This process has handed leadership over because a member refuses it as outdated. Once is
-  // enough: if the next leader is refused too, it would only hand leadership back.
-  bool yielded() const { return yielded_; }
-  void mark_yielded() { yielded_ = true; }
-
  private:
   bool contradicted_;
   bool unwritten_ = false;
   bool replaced_ = false;
   bool no_majority_;
-  bool yielded_ = false;
   Index dropped_;
   std::optional<Peer> last_leader_;
 };

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-namespace anchor::raft {
+namespace anchor {
 namespace {
 
 bool clocks_agree(const WallClocks::Clock& a, const WallClocks::Clock& b) {
@@ -19,16 +19,14 @@ void WallClocks::set_own(Duration offset) {
   changed_ = true;
 }
 
-void WallClocks::add(const ServerId& id, Duration time, Instant asked, Instant now) {
-  constexpr Duration kRecent = 10s;
-  constexpr Duration kLatestTime = std::chrono::years(10'000);
+void WallClocks::add(const raft::ServerId& id, Duration time, Instant asked, Instant now) {
   if (time <= Duration() || time > kLatestTime || asked > now || asked < now - kTolerance) return;
   const Duration error = (now - asked) / 2;
-  others_[id] = {time + error - now.time_since_epoch(), error, now + kRecent};
+  others_[id] = {time + error - now.time_since_epoch(), error, now + kAnswerCounts};
   changed_ = true;
 }
 
-void WallClocks::follow(const ServerId& self, const SharedConfiguration& configuration,
+void WallClocks::follow(const raft::ServerId& self, const raft::SharedConfiguration& configuration,
                         Instant now) {
   for (auto& [id, clock] : others_) {
     if (!clock.counts_until || now < *clock.counts_until) continue;
@@ -48,23 +46,22 @@ void WallClocks::follow(const ServerId& self, const SharedConfiguration& configu
 }
 
 bool WallClocks::take_question_due(Instant now) {
-  constexpr Duration kPause = 100ms;
   if (questions_left_ == 0 || !own_ || now < next_question_) return false;
   --questions_left_;
-  next_question_ = now + kPause;
+  next_question_ = now + kQuestionPause;
   return true;
 }
 
 WallClocks::Reading WallClocks::reading_with(Duration own) const {
   if (!configuration_ || configuration_->voters.empty()) return {own};
-  const auto clock_of = [&](const ServerId& id) -> std::optional<Clock> {
+  const auto clock_of = [&](const raft::ServerId& id) -> std::optional<Clock> {
     if (id == self_) return Clock{own};
     const auto found = others_.find(id);
     if (found == others_.end() || !found->second.counts_until) return std::nullopt;
     return found->second;
   };
   Reading reading{own};
-  const Duration reached = quorum_value(*configuration_, [&](const ServerId& id) {
+  const Duration reached = quorum_value(*configuration_, [&](const raft::ServerId& id) {
     const auto clock = clock_of(id);
     return clock ? clock->offset - clock->error : Duration::min();
   });
@@ -73,7 +70,7 @@ WallClocks::Reading WallClocks::reading_with(Duration own) const {
   std::vector<Clock> candidates{Clock{own}};
   for (const auto& [id, clock] : others_) candidates.push_back(clock);
   auto chosen = std::ranges::find_if(candidates, [&](const Clock& candidate) {
-    return is_quorum(*configuration_, [&](const ServerId& id) {
+    return is_quorum(*configuration_, [&](const raft::ServerId& id) {
       const auto clock = clock_of(id);
       return clock && clocks_agree(candidate, *clock);
     });
@@ -88,4 +85,4 @@ WallClocks::Reading WallClocks::reading_with(Duration own) const {
   return reading;
 }
 
-}  // namespace anchor::raft
+}  // namespace anchor

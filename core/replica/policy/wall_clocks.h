@@ -6,7 +6,7 @@
 #include "core/base/time.h"
 #include "core/raft/types/configuration.h"
 
-namespace anchor::raft {
+namespace anchor {
 
 // Finds the cluster's time: the time of day on which a quorum of the voters agree. It dates the log
 // and ends logins; consensus, leases and locks do not depend on it.
@@ -17,6 +17,15 @@ class WallClocks {
  public:
   // Clocks agree if they differ by at most this time, beyond the errors of their measurements.
   static constexpr Duration kTolerance = 2s;
+  // How long a voter's answer counts. It covers several lost pings.
+  static constexpr Duration kAnswerCounts = 10s;
+  // A later time is nonsense, and sums with it could overflow.
+  static constexpr Duration kLatestTime = std::chrono::years(10'000);
+  // The extra questions after a start, and the pause between them. They are limited, since voters
+  // may be down, and frequent pings distort raft::Measurements.
+  static constexpr int kFirstQuestions = 15;
+  static constexpr Duration kQuestionPause = 100ms;
+  static_assert(kTolerance < kAnswerCounts, "the slowest answer that is taken must still count");
 
   struct Clock {
     Duration offset{};
@@ -37,9 +46,10 @@ class WallClocks {
   // Call follow() after each of these two.
   void set_own(Duration offset);
   // Takes the Unix time that a voter has read between `asked` and `now`.
-  void add(const ServerId& id, Duration time, Instant asked, Instant now);
+  void add(const raft::ServerId& id, Duration time, Instant asked, Instant now);
   // Updates reading(), if a clock or the configuration has changed.
-  void follow(const ServerId& self, const SharedConfiguration& configuration, Instant now);
+  void follow(const raft::ServerId& self, const raft::SharedConfiguration& configuration,
+              Instant now);
   // Returns whether to ask the voters now, before the next regular pings: this server has just
   // started, or its clock has jumped, as the others may have too.
   bool take_question_due(Instant now);
@@ -49,20 +59,19 @@ class WallClocks {
   const std::optional<Reading>& reading() const { return reading_; }
   // Returns what reading() will be if this server's clock has this offset.
   Reading reading_with(Duration own) const;
-  const std::map<ServerId, Clock>& of_others() const { return others_; }
+  const std::map<raft::ServerId, Clock>& of_others() const { return others_; }
   // That of the last follow(); may be null.
-  const SharedConfiguration& configuration() const { return configuration_; }
+  const raft::SharedConfiguration& configuration() const { return configuration_; }
 
  private:
-  ServerId self_;
-  SharedConfiguration configuration_;
+  raft::ServerId self_;
+  raft::SharedConfiguration configuration_;
   std::optional<Duration> own_;
-  std::map<ServerId, Clock> others_;
+  std::map<raft::ServerId, Clock> others_;
   std::optional<Reading> reading_;
   bool changed_ = false;
-  // They are limited, since older voters never answer, and frequent pings distort Measurements.
-  int questions_left_ = 15;
+  int questions_left_ = kFirstQuestions;
   Instant next_question_{};
 };
 
-}  // namespace anchor::raft
+}  // namespace anchor

@@ -14,11 +14,14 @@ raft::AdminRefused too_many() {
 
 }  // namespace
 
-std::optional<raft::AdminAnswer> Administration::begin(raft::Raft& raft, const Proposer& proposer,
+std::optional<raft::AdminAnswer> Administration::begin(ReplicaState& replica,
+                                                       const Proposer& proposer,
                                                        const raft::AdminRequest& request) {
+  raft::Raft& raft = replica.raft;
   if (changes_.size() + transfers_.size() >= kMostWaiting) return too_many();
   if (const auto* transfer = std::get_if<raft::TransferLeadership>(&request)) {
-    const auto target = raft.transfer_leadership(transfer->target, "requested");
+    const auto target =
+        replica.policy.placement().request_transfer(raft, transfer->target, "requested");
     if (!target) return target.error();
     if (*target == raft.state().self.id) return raft::LeadershipTransferred{*target};
     transfers_.push_back({proposer, *target});
@@ -65,7 +68,7 @@ std::vector<Settled> Administration::replaced(raft::Index index) {
 std::vector<Settled> Administration::step_ended(const raft::Raft& raft) {
   std::vector<Settled> settled;
   const auto leader = raft.leader();
-  if (transfers_.empty() || !leader || raft.transferring()) return settled;
+  if (transfers_.empty() || !leader || raft.paused()) return settled;
   for (Transfer& transfer : transfers_) {
     raft::AdminAnswer answer = raft::LeadershipTransferred{leader->peer.id};
     if (leader->peer.id != transfer.target) {

@@ -17,7 +17,7 @@ class Administration {
   // Starts a request. Returns the answer if there is one already; nullopt if the request is in
   // progress, in which case one of the functions below returns the outcome later. Requires: this
   // server is the leader.
-  std::optional<raft::AdminAnswer> begin(raft::Raft& raft, const Proposer& proposer,
+  std::optional<raft::AdminAnswer> begin(ReplicaState& replica, const Proposer& proposer,
                                          const raft::AdminRequest& request);
 
   // Call when the entry is applied. Returns the requests that this settles. A membership change is

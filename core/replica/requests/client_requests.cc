@@ -367,7 +367,7 @@ void ClientRequests::expire(const ReplicaState& replica) {
   while (!expiries_.empty() && expiries_.front().first <= replica.now) {
     const RequestId id = expiries_.front().second;
     const Request& request = *find(id);
-    const bool lacks_leader = writes(request) && (!replica.leader || replica.raft.transferring());
+    const bool lacks_leader = writes(request) && (!replica.leader || replica.raft.paused());
     const NotApplied refused{request.wait && !lacks_leader ? Refusal::kOverloaded
                                                            : Refusal::kNoLeader};
     reply(id, request.may_be_logged() ? Outcome{OutcomeUnknown{}} : Outcome{refused}, replica.now);

@@ -107,7 +107,7 @@ bool LeaderContact::leader_answers(const ReplicaState& replica) const {
 // They also wait while the leader seems unreachable or this server's hard state is not durable: on
 // a timeout, an unsent request is known not to be applied, but a sent one has an unknown outcome.
 bool LeaderContact::takes_requests(const ReplicaState& replica) const {
-  return replica.leader && term_ > refused_term_ && !replica.raft.transferring() &&
+  return replica.leader && term_ > refused_term_ && !replica.raft.paused() &&
          !leader_unreachable(replica) &&
          (replica.raft.is_leader() || replica.raft.state().writes.hard_state_durable());
 }
@@ -308,7 +308,7 @@ void ReceivedForwards::hold(ReplicaState& replica, Received request) {
   queued_.push({++last_id_, sender, request.lane, request.cost.work});
   // A wait for other clients' work may use most of a request's time. Other waits may not end.
   constexpr Duration kWaitForTurn = 3s;
-  const bool awaits_turn = !replica.raft.transferring() && !replica.writes_delayed_until();
+  const bool awaits_turn = !replica.raft.paused() && !replica.writes_delayed_until();
   expiries_.set(last_id_, replica.now + (awaits_turn ? kWaitForTurn : replica.leader_wait()));
   held_ids_.emplace(request.origin, last_id_);
   held_.emplace(last_id_, std::move(request));

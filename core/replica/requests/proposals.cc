@@ -49,8 +49,8 @@ std::optional<Outcome> Proposals::append(ReplicaState& replica, SessionExpiry& s
   // Once in the log, a value that was damaged on its way here would be damaged on every server.
   if (!replica.store.compression().held().empty() && !kv::values_are_intact(command))
     return NotApplied{Refusal::kOverloaded};
-  const bool short_of_disk = replica.raft.quorum_short_of_disk();
-  if (short_of_disk || replica.raft.quorum_short_of_memory()) {
+  const bool short_of_disk = replica.policy.admission().quorum_short_of_disk();
+  if (short_of_disk || replica.policy.admission().quorum_short_of_memory()) {
     const auto decoded = kv::decode_command(command);
     if (decoded && kv::may_grow(decoded->body)) {
       // Sessions must not expire because of refused writes.

@@ -28,7 +28,7 @@ bool has_values_of_retired(const kv::Compression& compression) {
 bool all_have_memory(const ReplicaState& replica) {
   const auto* leader = std::get_if<raft::Leader>(&replica.raft.role());
   if (leader == nullptr || replica.memory_room != MemoryRoom::kAmple ||
-      replica.raft.quorum_short_of_memory() ||
+      replica.policy.admission().quorum_short_of_memory() ||
       replica.store.stored_bytes() > replica.smallest_memory.holds_bytes)
     return false;
   return std::ranges::none_of(leader->followers, [&](const auto& each) {
@@ -108,7 +108,7 @@ std::optional<CompressionUpkeep::Due> CompressionUpkeep::due(const ReplicaState&
                       store.history().appended_bytes() >= leading_->training_due &&
                       store.size_bytes() >= replica.options.training_bytes;
   const bool passes = leading_->pass_from || repeats_pass(replica);
-  if ((trains || passes) && !replica.raft.quorum_short_of_disk() &&
+  if ((trains || passes) && !replica.policy.admission().quorum_short_of_disk() &&
       !replica.writes_delayed_until()) {
     if (trains) return Due{Task::kTrain, at};
     // The old forms of the values must leave the memory as fast as the new ones arrive.

@@ -119,7 +119,7 @@ void DigestAgreement::receive(const ReplicaState& replica, const raft::Message& 
 // A leader whose own state is known to be wrong publishes nothing: it transfers leadership.
 void DigestAgreement::propose(ReplicaState& replica) {
   const raft::Raft& raft = replica.raft;
-  if (!raft.is_leader() || raft.transferring() || raft.state().needs_snapshot()) return;
+  if (!raft.is_leader() || raft.paused() || raft.state().needs_snapshot()) return;
   if (leading_ && leading_->open)
     leading_->slowness = raft::wait_for_slowest(raft.state(), std::get<raft::Leader>(raft.role()));
   const bool alone = raft.configuration().members.size() == 1 && replica.serves();
@@ -133,7 +133,7 @@ void DigestAgreement::propose(ReplicaState& replica) {
 }
 
 std::optional<Instant> DigestAgreement::deadline(const ReplicaState& replica) const {
-  if (replica.raft.transferring() || replica.raft.state().needs_snapshot()) return std::nullopt;
+  if (replica.raft.paused() || replica.raft.state().needs_snapshot()) return std::nullopt;
   return due();
 }
 

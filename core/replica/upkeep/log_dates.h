@@ -5,7 +5,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/time.h"
-#include "core/raft/raft.h"
+#include "core/replica/policy/raft_policy.h"
 
 namespace anchor {
 
@@ -15,6 +15,7 @@ class LogDates {
  public:
   // Proposes the command, with the time if that is due.
   std::expected<raft::LogPosition, raft::ProposalRefused> propose(raft::Raft& raft,
+                                                                  RaftPolicy& policy,
                                                                   const Bytes& command,
                                                                   Instant now);
 

@@ -5,7 +5,6 @@
 #include <initializer_list>
 #include <variant>
 
-#include "core/raft/heartbeats.h"
 #include "tests/core/raft/members.h"
 
 // Paths that carry heartbeats and votes, but no large messages.
@@ -52,7 +51,7 @@ TEST(Blockage, LeaderStepsDownIfItsDataReachesNoQuorum) {
   time_out(leader, {3});
   pass_with(leader, kDecision);
   EXPECT_FALSE(leader.leads());
-  EXPECT_TRUE(own_fitness(leader.raft().state()).rests);
+  EXPECT_TRUE(leader.fitness().rests);
 }
 
 TEST(Blockage, LeaderStepsDownIfFollowersSayThatTheirDataDoesNotReachIt) {

@@ -206,13 +206,13 @@ TEST_F(MemberRecordsInCluster, FollowersRefuseDuplicateOfLeaderWhileItAnswers) {
 // A member that refuses the leader would never hear that another leader has a later term.
 TEST_F(MemberRecordsInCluster, LeaderHandsOverWhenRefusedAsOutdated) {
   EXPECT_FALSE(cluster_[1].raft().must_stop(peer_of(3)));
-  cluster_[1].step([](Raft& raft) { raft.refused_as_outdated(); });
+  cluster_[1].step([&](Raft&) { cluster_[1].policy().placement().refused_as_outdated(); });
   cluster_.settle();
   EXPECT_FALSE(cluster_[1].raft().is_leader());
   EXPECT_TRUE(cluster_[2].raft().is_leader() || cluster_[3].raft().is_leader());
   // The server hands over only once, or two refused members would pass leadership back and forth.
   cluster_.elect(1);
-  cluster_[1].step([](Raft& raft) { raft.refused_as_outdated(); });
+  cluster_[1].step([&](Raft&) { cluster_[1].policy().placement().refused_as_outdated(); });
   cluster_.settle();
   EXPECT_TRUE(cluster_[1].raft().is_leader());
 }

@@ -17,6 +17,7 @@
 #include "core/base/time.h"
 #include "core/raft/inspect/invariants.h"
 #include "core/raft/raft.h"
+#include "core/replica/policy/raft_policy.h"
 
 // Helpers to test Raft step by step, without threads, a network or a real clock.
 //
@@ -96,7 +97,7 @@ struct Start {
   ClusterId cluster_id{1};
 };
 
-// One server with a simulated disk and clock.
+// One server with a simulated disk and clock. It runs Raft with the policy that a replica uses.
 class Server {
  public:
   explicit Server(const Start& start)
@@ -125,7 +126,7 @@ class Server {
     const StepInvariants before(*raft_);
     raft_->begin_step(now_);
     act(*raft_);
-    raft_->advance();
+    policy_.advance(*raft_);
     for (const ConfirmedRead& read : raft_->take_confirmed_reads()) reads_.push_back(read);
     const Output output = raft_->finish_step();
     before.check(*raft_, output);
@@ -142,7 +143,7 @@ class Server {
 
   // Delivers a message to this server.
   void hear(const Message& message) {
-    step([&](Raft& raft) { raft.receive(message); });
+    step([&](Raft& raft) { policy_.receive(raft, message); });
   }
   void hear(int from, Term term, MessageBody body, Boot boot = Boot(1)) {
     hear(message(from, term, std::move(body), boot));
@@ -175,7 +176,7 @@ class Server {
       sent_.push_back(std::move(held_.front().message));
       held_.pop_front();
     }
-    step([&](Raft& raft) { raft.persisted(batch.id); });
+    step([&](Raft& raft) { policy_.persisted(raft, batch.id); });
   }
   // Completes all writes, including those that the server starts meanwhile.
   void complete_writes() {
@@ -184,7 +185,7 @@ class Server {
 
   std::expected<LogPosition, ProposalRefused> propose(std::string_view text = "x") {
     std::expected<LogPosition, ProposalRefused> result;
-    step([&](Raft& raft) { result = raft.propose(Bytes::copy_of(text)); });
+    step([&](Raft& raft) { result = policy_.propose(raft, Bytes::copy_of(text)); });
     return result;
   }
   std::expected<std::optional<LogPosition>, AdminRefused> change(const AdminRequest& request) {
@@ -195,7 +196,7 @@ class Server {
   std::expected<ServerId, AdminRefused> transfer(std::optional<int> target = std::nullopt) {
     std::expected<ServerId, AdminRefused> result;
     const auto id = target ? std::optional(id_of(*target)) : std::nullopt;
-    step([&](Raft& raft) { result = raft.transfer_leadership(id, "requested"); });
+    step([&](Raft& raft) { result = policy_.placement().request_transfer(raft, id, "requested"); });
     return result;
   }
   void ask_to_read(std::uint64_t context) {
@@ -256,6 +257,9 @@ class Server {
   }
 
   const Raft& raft() const { return *raft_; }
+  RaftPolicy& policy() { return policy_; }
+  const Placement& placement() const { return policy_.placement(); }
+  Fitness fitness() const { return placement().own_fitness(raft_->state()); }
   Instant now() const { return now_; }
   Term term() const { return raft_->term(); }
   Boot boot_count() const { return disk_.boot; }
@@ -276,6 +280,7 @@ class Server {
  private:
   void boot() {
     raft_ = std::make_unique<Raft>(options_, seed_ + disk_.boot.value(), disk_);
+    policy_ = {};
     step([](Raft&) {});
   }
 
@@ -291,6 +296,7 @@ class Server {
   std::uint64_t seed_;
   Recovered disk_;
   std::unique_ptr<Raft> raft_;
+  RaftPolicy policy_;
   Instant now_;
   std::deque<PersistBatch> writes_;
   std::deque<DeferredMessage> held_;

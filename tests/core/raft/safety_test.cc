@@ -139,7 +139,7 @@ class Schedule {
         const auto chosen =
             network_.begin() + static_cast<std::ptrdiff_t>(random_.below(network_.size()));
         if (chosen->to.id != id) continue;
-        if (!random_.one_in(10)) raft.receive(*chosen);
+        if (!random_.one_in(10)) server.policy().receive(raft, *chosen);
         if (!random_.one_in(10)) network_.erase(chosen);
       }
     });

@@ -423,8 +423,8 @@ TEST(SnapshotSender, SaysWhyWritesAreDelayed) {
   leader.take_events();
   std::optional<Instant> wait;
   leader.step([&](Raft& raft) {
-    EXPECT_TRUE(raft.propose(Bytes::copy_of("x")));
-    wait = writes_wait(raft.state(), raft.role());
+    EXPECT_TRUE(leader.policy().propose(raft, Bytes::copy_of("x")));
+    wait = leader.policy().admission().delayed_until(raft);
   });
   EXPECT_TRUE(wait);
   const std::vector<Event> events = leader.take_events();
@@ -443,7 +443,9 @@ TEST(SnapshotSender, SaysWhyWritesAreRefusedAndWhenTheyResume) {
   };
   const auto propose = [&] {
     bool taken = false;
-    leader.step([&](Raft& raft) { taken = raft.propose(Bytes::copy_of("x")).has_value(); });
+    leader.step([&](Raft& raft) {
+      taken = leader.policy().propose(raft, Bytes::copy_of("x")).has_value();
+    });
     return taken;
   };
   said();

@@ -25,8 +25,8 @@ Servers with_clocks(const std::vector<Duration>& offsets) {
   return servers;
 }
 
-raft::WallClocks::Reading reading_of(const Server& server) {
-  return server.replica().raft().state().wall_clocks.reading().value();
+WallClocks::Reading reading_of(const Server& server) {
+  return server.replica().wall_clocks().reading().value();
 }
 
 bool is_right(Duration offset) {
@@ -94,7 +94,7 @@ TEST(ClusterTime, SilentVoterStopsCounting) {
 }
 
 TEST(ClusterTime, QuestionsEndIfVotersNeverAnswer) {
-  raft::WallClocks clocks;
+  WallClocks clocks;
   clocks.set_own(kRight);
   int questions = 0;
   for (Instant now; now < Instant(60s); now += 50ms)

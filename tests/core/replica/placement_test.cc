@@ -7,7 +7,6 @@
 #include <string>
 #include <utility>
 
-#include "core/raft/heartbeats.h"
 #include "tests/core/raft/members.h"
 
 // When a leader hands over of its own accord.
@@ -70,8 +69,7 @@ TEST(Placement, OnlyFreshFindingOfBlockedPathMovesLeadership) {
 TEST(Placement, SuccessorThatKeepsUpOutranksPriority) {
   Server leader = make_pinging_leader();
   leader.hear(2, Term(), Pong{.fitness = {.priority = 1}});
-  ASSERT_EQ(best_successor(leader.raft().state(), std::get<Leader>(leader.raft().role()))->peer,
-            peer_of(2));
+  ASSERT_EQ(Placement::best_successor(leader.raft())->peer, peer_of(2));
   // The window of the second server fills, so that committed entries wait to be sent to it.
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(leader.propose());
   acknowledge_all(leader, {3});
@@ -98,12 +96,12 @@ TEST(Placement, FitnessOutranksPriority) {
 TEST(Placement, StarvedLeaderYieldsToLowerPriorityAndRests) {
   Server leader = make_pinging_leader({.ping_interval = 1s, .leader_priority = 5});
   ASSERT_TRUE(successor_within(leader, 60s, {.step = 100ms}));
-  EXPECT_EQ(leader.raft().state().rest.until, leader.now() + std::chrono::minutes(10));
-  EXPECT_EQ(leader.raft().state().rest.next(leader.now()), std::chrono::minutes(20));
+  EXPECT_EQ(leader.placement().rest().until, leader.now() + std::chrono::minutes(10));
+  EXPECT_EQ(leader.placement().rest().next(leader.now()), std::chrono::minutes(20));
 }
 
 TEST(Placement, RestsDoubleUnlessTheLastOneEndedOverADayAgo) {
-  Rest rest;
+  Rest rest = Placement::kRests;
   rest.begin(Instant());
   rest.begin(rest.until + std::chrono::hours(24));
   EXPECT_EQ(rest.last, std::chrono::minutes(20));
@@ -121,9 +119,9 @@ TEST(Placement, SlightlyLateLeaderYieldsToPriorityWithoutRest) {
   Server leader = make_pinging_leader();
   ASSERT_EQ(successor_within(leader, 60s, {.second = {.priority = 1}, .step = 23ms}), 2);
   const State& state = leader.raft().state();
-  ASSERT_GT(state.measurements.lag(), Measurements::kStarvedLag / 2);
-  ASSERT_LT(state.measurements.lag(), Measurements::kStarvedLag);
-  EXPECT_LT(state.rest.until, leader.now());
+  ASSERT_GT(state.measurements.lag(), Placement::kStarvedLag / 2);
+  ASSERT_LT(state.measurements.lag(), Placement::kStarvedLag);
+  EXPECT_LT(leader.placement().rest().until, leader.now());
 }
 
 TEST(Placement, StarvedLeaderStaysIfOthersAreStarvedToo) {
@@ -171,30 +169,30 @@ bool busy_leader_moves(Duration idle_round_trip) {
     leader.take<AppendEntries>(3);
     leader.take<Heartbeat>();
   }
-  EXPECT_FALSE(leader.raft().state().tried_successors.empty());
-  EXPECT_FALSE(leader.raft().transferring());
+  EXPECT_TRUE(leader.placement().has_tried_successors());
+  EXPECT_FALSE(leader.raft().paused());
   return false;
 }
 
-TEST(Placement, TrialTellsDistanceFromOwnQueue) {
+TEST(Placement, MeasurementTellsDistanceFromOwnQueue) {
   EXPECT_TRUE(busy_leader_moves(100ms));
   EXPECT_FALSE(busy_leader_moves(0ms));
 }
 
 TEST(Placement, VoterThatHasNeverAnsweredPingCountsAsUnreached) {
   Server leader = make_pinging_leader();
-  EXPECT_EQ(own_fitness(leader.raft().state()).unreached, 0U);
+  EXPECT_EQ(leader.fitness().unreached, 0U);
   pass(leader, 6s, {2, 3});
-  EXPECT_EQ(own_fitness(leader.raft().state()).unreached, 2U);
+  EXPECT_EQ(leader.fitness().unreached, 2U);
   leader.hear(2, leader.term(), Pong{});
-  EXPECT_EQ(own_fitness(leader.raft().state()).unreached, 1U);
+  EXPECT_EQ(leader.fitness().unreached, 1U);
 }
 
 TEST(Placement, OperatorsChoiceLastsAnHour) {
   Server leader = make_pinging_leader();
   ASSERT_EQ(leader.transfer(1), id_of(1));
   const Conditions conditions{.second = {.priority = 1}, .step = 100ms};
-  EXPECT_FALSE(successor_within(leader, kOperatorsChoiceLasts, conditions));
+  EXPECT_FALSE(successor_within(leader, Placement::kOperatorsChoiceLasts, conditions));
   EXPECT_EQ(successor_within(leader, 40s, conditions), 2);
 }
 
@@ -205,8 +203,8 @@ TEST(Placement, OnlyNamedTargetCountsAsChosen) {
     const ServerId target = cluster[1].transfer(named ? std::optional(2) : std::nullopt).value();
     cluster.settle();
     const Server& successor = cluster[target == id_of(2) ? 2 : 3];
-    EXPECT_EQ(std::get<Leader>(successor.raft().role()).stays_until > successor.now(), named);
-    EXPECT_EQ(cluster[1].raft().state().rest.until > cluster[1].now(), !named);
+    EXPECT_EQ(successor.placement().stays_until() > successor.now(), named);
+    EXPECT_EQ(cluster[1].placement().rest().until > cluster[1].now(), !named);
   }
 }
 
