@@ -22,7 +22,8 @@ bool is_blocked_from_quorum(const State& state, const Answers& answers) {
 // Returns whether the follower says that it has open paths to a quorum. A follower that answers no
 // pings, but heartbeats, may have them too.
 bool could_lead(const State& state, const Progress& progress) {
-  if (!state.configuration().is_voter(progress.peer.id) || progress.being_repaired) return false;
+  if (!state.configuration().is_voter(progress.peer.id) || progress.health.being_repaired)
+    return false;
   const auto is_reachable = [&](const ServerId& id) {
     return id != state.self.id || !state.is_blocked(progress.peer.id);
   };
@@ -37,16 +38,16 @@ void note_growing_message(const State& state, Role& role, const ServerId& peer) 
   if (auto* follower = std::get_if<Follower>(&role)) {
     follower->receiving |= follower->leader && follower->leader->id == peer;
   } else if (auto* leader = std::get_if<Leader>(&role)) {
-    if (Progress* progress = leader->follower(peer)) progress->data_heard = state.now;
+    if (Progress* progress = leader->follower(peer)) progress->timing.data_heard = state.now;
   }
 }
 
 std::optional<Instant> forwards_held_up_since(const State& state, const Leader& leader) {
   std::optional<Instant> since;
   for (const auto& [id, progress] : leader.followers) {
-    const bool is_silent = progress.last_heard - progress.data_heard > progress.timeout;
+    const bool is_silent = progress.last_heard - progress.timing.data_heard > progress.timeout;
     if (progress.answers(state.now) && (is_silent || state.is_blocked(id)))
-      since = std::min(since.value_or(state.now), progress.data_heard);
+      since = std::min(since.value_or(state.now), progress.timing.data_heard);
   }
   return since;
 }
@@ -56,7 +57,7 @@ void notice_stuck_followers(State& state, const Leader& leader) {
   constexpr Duration kStuck = 10s;
   for (const auto& [id, progress] : leader.followers) {
     const Duration allowed = progress.timeout + kStuck + wait_for_data(state, progress);
-    if (progress.answers(state.now) && progress.last_heard - progress.data_heard >= allowed)
+    if (progress.answers(state.now) && progress.last_heard - progress.timing.data_heard >= allowed)
       state.blocked_paths.found(id, state.now);
   }
 }

@@ -11,8 +11,8 @@ namespace anchor::raft {
 // --- Heartbeats ---------------------------------------------------------------------------------
 
 void send_heartbeat_if_late(State& state, const Leader& leader, const Progress& progress) {
-  if (progress.appended_round >= progress.round_asked) return;
-  const auto asked = round_began(leader, progress.appended_round.next());
+  if (progress.rounds.appended >= progress.rounds.asked) return;
+  const auto asked = round_began(leader, progress.rounds.appended.next());
   if (asked && state.now - *asked < state.options.heartbeat_interval / 2) return;
   state.send(progress.peer, Heartbeat{.round = leader.round,
                                       .timeout = timeout_to_tell(state, progress),
@@ -34,7 +34,7 @@ void handle_heartbeat(State& state, Follower& follower, const Heartbeat& heartbe
 // Of the answers that a pause has held up, only the newest counts.
 void measure_followers(State& state, Leader& leader) {
   for (auto& [id, progress] : leader.followers) {
-    if (const auto sample = std::exchange(progress.round_trip, std::nullopt))
+    if (const auto sample = std::exchange(progress.timing.round_trip, std::nullopt))
       state.measurements.add_round_trip(id, *sample, state.now);
     if (const Measurements::Link* link = state.measurements.link(id))
       progress.timeout = timeout_for(state.options, link->round_trip.peak(state.now));

@@ -59,17 +59,18 @@ std::optional<Instant> round_began(const Leader& leader, Round round) {
 
 void hear_round(const State& state, const Leader& leader, Progress& progress, Round round,
                 Duration promise, Instant sent) {
-  progress.echo = std::max(progress.echo, sent);
+  progress.rounds.echo = std::max(progress.rounds.echo, sent);
   if (round > leader.round) return;
-  const bool is_new = round > std::exchange(progress.round, std::max(progress.round, round));
+  const bool is_new =
+      round > std::exchange(progress.rounds.answered, std::max(progress.rounds.answered, round));
   const auto began = round_began(leader, round);
   if (!began) return;
-  if (is_new) progress.round_trip = state.now - *began;
-  progress.led_at = std::max(progress.led_at, *began);
+  if (is_new) progress.timing.round_trip = state.now - *began;
+  progress.rounds.led_at = std::max(progress.rounds.led_at, *began);
   // A promise counts for at most this leader's own timeout, so a wrong one does little harm.
   const Duration useful = std::clamp(promise, Duration(), state.options.election_timeout);
-  progress.promised_until =
-      std::max(progress.promised_until, *began + shorten_for_drift(useful, state.options));
+  progress.rounds.promised_until =
+      std::max(progress.rounds.promised_until, *began + shorten_for_drift(useful, state.options));
 }
 
 bool holds_lease(const State& state, const Leader& leader) {
@@ -79,7 +80,7 @@ bool holds_lease(const State& state, const Leader& leader) {
 Instant lease_end(const State& state, const Leader& leader) {
   if (leader.lease_given_up) return {};
   return quorum_value(state.configuration(), [&](const ServerId& id) {
-    return id == state.self.id ? Instant::max() : leader.followers.at(id).promised_until;
+    return id == state.self.id ? Instant::max() : leader.followers.at(id).rounds.promised_until;
   });
 }
 

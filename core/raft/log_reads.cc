@@ -17,7 +17,7 @@ bool read_must_wait(const State& state, const Progress& progress) {
   if (!state.configuration().is_learner(progress.peer.id)) return false;
   if (room_of_log(state) != LogRoom::kAmple) return false;
   const Log& log = state.log;
-  const PastRead& read = progress.last_read;
+  const DiskReads::Request& read = progress.disk_reads.last;
   const std::uint64_t written =
       log.bytes_between(std::max(read.log_end, log.base().index), log.last().index);
   const Duration pause =
@@ -29,21 +29,22 @@ bool read_must_wait(const State& state, const Progress& progress) {
 
 std::vector<Entry> next_entries(State& state, Progress& progress) {
   const Log& log = state.log;
-  std::vector<Entry> read = std::exchange(progress.read_entries, {});
+  std::vector<Entry> read = std::exchange(progress.disk_reads.entries, {});
   if (progress.next > log.released_index()) {
     return log.from(progress.next, state.options.append_bytes);
   }
   // While the entries were read, a rejection or an acknowledgement may have moved `next`.
   if (!read.empty() && read.front().index == progress.next) return read;
   const bool answers = progress.answers(state.now);
-  if (progress.reading || !answers || progress.next <= state.mending.unreadable()) return {};
+  if (progress.disk_reads.pending || !answers || progress.next <= state.mending.unreadable())
+    return {};
   if (read_must_wait(state, progress)) return {};
   const Index last =
       std::min(log.last_fitting(progress.next, state.options.append_bytes), log.released_index());
-  progress.reading = progress.next;
-  progress.last_read = {.requested = state.now,
-                        .bytes = log.bytes_between(progress.next.previous(), last),
-                        .log_end = log.last().index};
+  progress.disk_reads.pending = progress.next;
+  progress.disk_reads.last = {.requested = state.now,
+                              .bytes = log.bytes_between(progress.next.previous(), last),
+                              .log_end = log.last().index};
   state.output.log_reads.push_back(
       {.follower = progress.peer.id, .first = progress.next, .last = last});
   return {};
@@ -62,9 +63,9 @@ void entries_read(State& state, Role& role, const LogRead& read, std::vector<Ent
   }
   auto* leader = std::get_if<Leader>(&role);
   Progress* progress = leader == nullptr ? nullptr : leader->follower(read.follower);
-  if (progress == nullptr || progress->reading != read.first) return;
-  progress->reading.reset();
-  progress->read_entries = std::move(entries);
+  if (progress == nullptr || progress->disk_reads.pending != read.first) return;
+  progress->disk_reads.pending.reset();
+  progress->disk_reads.entries = std::move(entries);
 }
 
 }  // namespace anchor::raft

@@ -18,7 +18,7 @@ using Answer = std::expected<Position, AdminRefused>;
 
 bool is_being_repaired(const Leader& leader, const ServerId& id) {
   const Progress* progress = leader.follower(id);
-  return progress != nullptr && progress->being_repaired;
+  return progress != nullptr && progress->health.being_repaired;
 }
 
 // Returns whether the member's state is dropped or wrong. It may have the whole log nevertheless.
@@ -349,14 +349,14 @@ void follow_configuration(State& state, Leader& leader) {
   if (gone > 0) state.snapshots.request_compaction();
   for (const Member& member : configuration.members) {
     if (member.id == state.self.id) continue;
-    leader.followers.try_emplace(member.id,
-                                 Progress{.peer = member.peer(),
-                                          .next = state.log.last().index.next(),
-                                          .last_heard = state.now,
-                                          .data_heard = state.now,
-                                          .timeout = state.timeout,
-                                          .short_of_disk = state.shortage.of_disk(),
-                                          .short_of_memory = state.shortage.of_memory()});
+    leader.followers.try_emplace(
+        member.id, Progress{.peer = member.peer(),
+                            .next = state.log.last().index.next(),
+                            .last_heard = state.now,
+                            .timeout = state.timeout,
+                            .timing = {.data_heard = state.now},
+                            .health = {.short_of_disk = state.shortage.of_disk(),
+                                       .short_of_memory = state.shortage.of_memory()}});
   }
 }
 

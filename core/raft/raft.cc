@@ -188,18 +188,18 @@ void Raft::on_follower_message(const Message& message, Leader& leader) {
   if (message.from_boot > progress.boot) {
     progress.restarted(message.from_boot);
     const ServerStart* process = state_.member_records.connected(message.from);
-    progress.being_repaired = process != nullptr && process->log_end_unknown;
+    progress.health.being_repaired = process != nullptr && process->log_end_unknown;
   }
   progress.heard(state_.now);
   if (const auto* reply = std::get_if<HeartbeatReply>(&message.body)) {
-    if (reply->receiving) progress.data_heard = state_.now;
+    if (reply->receiving) progress.timing.data_heard = state_.now;
     return hear_round(state_, leader, progress, reply->round, reply->promise, reply->sent);
   }
-  progress.data_heard = state_.now;
+  progress.timing.data_heard = state_.now;
   const auto heard_round = [&](const auto& reply) {
     hear_round(state_, leader, progress, reply.round, reply.promise, reply.sent);
-    progress.appended_round =
-        std::max(progress.appended_round, std::min(reply.round, progress.round_asked));
+    progress.rounds.appended =
+        std::max(progress.rounds.appended, std::min(reply.round, progress.rounds.asked));
   };
   if (const auto* accepted = std::get_if<AppendAccepted>(&message.body)) {
     heard_round(*accepted);
@@ -411,7 +411,7 @@ void Raft::peer_is_damaged(const ServerId& peer, bool certainly) {
   if (certainly) state_.vote_answers.note_damage(peer, state_.now);
   auto* leader = std::get_if<Leader>(&role_);
   if (leader == nullptr) return;
-  if (Progress* progress = leader->follower(peer)) progress->being_repaired = true;
+  if (Progress* progress = leader->follower(peer)) progress->health.being_repaired = true;
 }
 
 // A contradicted server's disk may hold the only copy of acknowledged writes, so it is not mended.

@@ -52,7 +52,7 @@ void answer_confirmed_reads(State& state, Leader& leader) {
   Reads& reads = leader.reads;
   if (reads.asked.empty()) return;
   const Round confirmed = quorum_value(state.configuration(), [&](const ServerId& id) {
-    return id == state.self.id ? leader.round : leader.followers.at(id).round;
+    return id == state.self.id ? leader.round : leader.followers.at(id).rounds.answered;
   });
   while (!reads.asked.empty() && reads.asked.front().round <= confirmed) {
     const Reads::Asked& asked = reads.asked.front();
@@ -65,7 +65,7 @@ void answer_confirmed_reads(State& state, Leader& leader) {
 std::optional<Freshness> freshness(const State& state, const Leader& leader) {
   if (state.commit_index < leader.first_index) return std::nullopt;
   const auto led_at = quorum_value(state.configuration(), [&](const ServerId& id) {
-    return id == state.self.id ? state.now : leader.followers.at(id).led_at;
+    return id == state.self.id ? state.now : leader.followers.at(id).rounds.led_at;
   });
   if (led_at == Instant()) return std::nullopt;
   return Freshness{state.commit_index, led_at};

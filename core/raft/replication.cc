@@ -139,20 +139,20 @@ LogPosition append_as_leader(State& state, Leader& leader, decltype(Entry::paylo
 }
 
 void handle_append_accepted(State& state, Progress& progress, const AppendAccepted& reply) {
-  if (reply.match_index > progress.match) progress.progressed = state.now;
+  if (reply.match_index > progress.match) progress.backlog.progressed = state.now;
   progress.match = std::max(progress.match, reply.match_index);
   progress.next = std::max(progress.next, progress.match.next());
-  progress.snapshot_wanted = reply.snapshot_wanted;
-  progress.short_of_disk = reply.short_of_disk;
-  progress.short_of_memory = reply.short_of_memory;
-  progress.applies_late = reply.applies_late;
+  progress.health.snapshot_wanted = reply.snapshot_wanted;
+  progress.health.short_of_disk = reply.short_of_disk;
+  progress.health.short_of_memory = reply.short_of_memory;
+  progress.health.applies_late = reply.applies_late;
   // A follower that does not say so counts as repaired when it has caught up.
-  progress.being_repaired = reply.log_end_unknown.value_or(progress.being_repaired &&
-                                                           progress.match < state.commit_index);
+  progress.health.being_repaired = reply.log_end_unknown.value_or(
+      progress.health.being_repaired && progress.match < state.commit_index);
   if (auto* replicating = std::get_if<Replicate>(&progress.state)) {
     if (const auto sent = replicating->acknowledged(progress.match)) {
-      progress.acknowledging.add(state.now - *sent, state.now);
-      progress.acknowledged_sent = *sent;
+      progress.timing.acknowledging.add(state.now - *sent, state.now);
+      progress.timing.acknowledged_sent = *sent;
     }
   } else if (!std::holds_alternative<SendSnapshot>(progress.state)) {
     progress.state = Replicate{};
@@ -176,18 +176,18 @@ namespace {
 std::optional<FreshnessStamp> stamp(const State& state, const Leader& leader,
                                     const Progress& progress) {
   const auto fresh = freshness(state, leader);
-  if (!fresh || progress.echo == Instant()) return std::nullopt;
-  return FreshnessStamp{progress.boot, progress.echo, state.now - fresh->as_of};
+  if (!fresh || progress.rounds.echo == Instant()) return std::nullopt;
+  return FreshnessStamp{progress.boot, progress.rounds.echo, state.now - fresh->as_of};
 }
 
 void send_append(State& state, Leader& leader, Progress& progress, std::vector<Entry> entries) {
   // If the follower needs compacted entries, this is a heartbeat, and the log's base is `previous`.
   const Index previous = std::max(progress.next.previous(), state.log.base().index);
-  progress.commit_told = state.commit_index;
-  progress.round_asked = leader.round;
+  progress.told.commit_index = state.commit_index;
+  progress.rounds.asked = leader.round;
   std::vector<MemberRecord> records;
-  if (progress.member_records_told < state.member_records.revision()) {
-    progress.member_records_told = state.member_records.revision();
+  if (progress.told.member_records < state.member_records.revision()) {
+    progress.told.member_records = state.member_records.revision();
     records = state.member_records.all();
   }
   if (!entries.empty()) progress.next = progress.next + entries.size();
@@ -251,13 +251,13 @@ void replicate(State& state, Leader& leader) {
   const bool notice = leader.commit_notice_due && *leader.commit_notice_due <= state.now;
   if (notice) leader.commit_notice_due.reset();
   for (auto& [id, progress] : leader.followers) {
-    if (progress.round_asked < leader.round) send_heartbeat_if_late(state, leader, progress);
+    if (progress.rounds.asked < leader.round) send_heartbeat_if_late(state, leader, progress);
     if (send_entries(state, leader, progress)) continue;
-    const bool untold = notice && progress.commit_told < state.commit_index;
-    if (progress.round_asked < leader.round || untold) send_append(state, leader, progress, {});
+    const bool untold = notice && progress.told.commit_index < state.commit_index;
+    if (progress.rounds.asked < leader.round || untold) send_append(state, leader, progress, {});
   }
   const auto told = [&](const auto& follower) {
-    return follower.second.commit_told == state.commit_index;
+    return follower.second.told.commit_index == state.commit_index;
   };
   if (std::ranges::all_of(leader.followers, told)) leader.commit_notice_due.reset();
 }

@@ -46,7 +46,7 @@ bool seems_lost(const State& state, const Leader& leader, const Progress& progre
   if (outlasts_pause && !progress.answers(state.now))
     return !progress.heard_within(std::max(kLongPause, 10 * progress.timeout), state.now);
   if (!progress.heard_within((ample ? 10 : 1) * progress.timeout, state.now)) return true;
-  if (!progress.kept_log->sent_snapshot) return false;
+  if (!progress.backlog.kept_log->sent_snapshot) return false;
   Duration patience = 10 * progress.timeout + wait_for_data(state, progress);
   // Installing a snapshot takes about twice the syncs of a vote.
   if (const Fitness* fitness = state.measurements.fitness(progress.peer.id, state.now))
@@ -58,14 +58,14 @@ bool seems_lost(const State& state, const Leader& leader, const Progress& progre
     patience += std::chrono::milliseconds(sending->file.size_bytes / kSlowReadBytesPerMillisecond);
   }
   // The first answer after a pause acknowledges no chunk yet.
-  const Instant since = outlasts_pause ? std::clamp(sending->returned, progress.progressed,
-                                                    progress.progressed + kLongPause)
-                                       : progress.progressed;
+  const Instant since = outlasts_pause ? std::clamp(sending->returned, progress.backlog.progressed,
+                                                    progress.backlog.progressed + kLongPause)
+                                       : progress.backlog.progressed;
   return state.now - since >= patience;
 }
 
 Instant question_due(const State& state, const Progress& progress, const SendSnapshot& sending) {
-  return std::max(progress.progressed, sending.asked) + time_for_answer(state, progress);
+  return std::max(progress.backlog.progressed, sending.asked) + time_for_answer(state, progress);
 }
 
 bool window_open(const SendSnapshot& sending) {
@@ -104,7 +104,8 @@ bool has_turn(const Leader& leader, const Progress& progress) {
   return std::ranges::none_of(leader.followers, [&](const auto& follower) {
     const Progress& other = follower.second;
     const auto* sending = std::get_if<SendSnapshot>(&other.state);
-    return sending != nullptr && window_open(*sending) && other.chunk_sent < progress.chunk_sent;
+    return sending != nullptr && window_open(*sending) &&
+           other.backlog.chunk_sent < progress.backlog.chunk_sent;
   });
 }
 
@@ -149,7 +150,7 @@ void send_chunk(State& state, Leader& leader, Progress& progress, SendSnapshot& 
   const std::uint64_t bytes = std::min(left, state.options.snapshot_chunk_bytes);
   send_part(state, progress, sending.file, sending.sent_bytes, bytes);
   sending.sent_bytes += bytes;
-  progress.chunk_sent = state.now;
+  progress.backlog.chunk_sent = state.now;
   leader.chunk_due = std::max(leader.chunk_due, state.now) + state.options.time_to_send(bytes);
 }
 
@@ -180,7 +181,7 @@ void keep_log(const State& state, Progress& progress) {
       state.log.bytes_between(std::max(progress.match, base), state.log.last().index) <=
       state.options.log_bytes / 4 + state.options.deferred_bytes +
           state.snapshots.extra_log_bytes() / 2;
-  if (auto& kept = progress.kept_log) {
+  if (auto& kept = progress.backlog.kept_log) {
     if (!ample && !kept->sent_snapshot) return kept.reset();
     kept->after = std::max(kept->after, progress.match);
     return;
@@ -189,12 +190,12 @@ void keep_log(const State& state, Progress& progress) {
   const bool answers = progress.answers(state.now);
   // Until the follower has answered a new leader, `next` is the end of the leader's own log.
   if (!ample || !lacks || !answers || progress.next.previous() < base) return;
-  progress.kept_log = KeptLog{std::max(progress.match, base)};
+  progress.backlog.kept_log = KeptLog{std::max(progress.match, base)};
 }
 
 // Stops retaining entries for the follower, and aborts its snapshot transfer.
 void release_log(State& state, Progress& progress) {
-  progress.kept_log.reset();
+  progress.backlog.kept_log.reset();
   state.snapshots.request_compaction();
   if (std::holds_alternative<SendSnapshot>(progress.state)) progress.probe_from(progress.next);
 }
@@ -221,7 +222,7 @@ void distrust(State& state, const SnapshotFile& file) {
 // --- The leader ---------------------------------------------------------------------------------
 
 bool wants_snapshot(State& state, const Progress& progress) {
-  const Index wanted = progress.snapshot_wanted;
+  const Index wanted = progress.health.snapshot_wanted;
   if (wanted == Index() || wanted > state.commit_index) return false;
   if (state.snapshot_index() >= wanted) return true;
   state.snapshots.request_new();
@@ -233,17 +234,18 @@ bool awaits_fresh_snapshot(State& state, Progress& progress) {
   constexpr std::uint64_t kShortLogBytes = 64 << 20;
   constexpr std::uint64_t kSlowSaveBytesPerMillisecond = 20 << 10;
   if (!state.configuration().is_learner(progress.peer.id) || state.shortage.of_disk()) return false;
-  if (progress.fresh_snapshot_due) {
-    return state.snapshot_index() == progress.stale_snapshot &&
-           state.now < *progress.fresh_snapshot_due;
+  if (progress.backlog.fresh_snapshot_due) {
+    return state.snapshot_index() == progress.backlog.stale_snapshot &&
+           state.now < *progress.backlog.fresh_snapshot_due;
   }
   const std::uint64_t file_bytes = state.snapshots.newest().size_bytes;
   const std::uint64_t log_bytes =
       state.log.bytes_between(state.snapshot_index(), state.commit_index);
   if (log_bytes <= std::max(kShortLogBytes, file_bytes / 2)) return false;
-  progress.stale_snapshot = state.snapshot_index();
-  progress.fresh_snapshot_due = state.now + std::chrono::milliseconds((file_bytes + log_bytes) /
-                                                                      kSlowSaveBytesPerMillisecond);
+  progress.backlog.stale_snapshot = state.snapshot_index();
+  progress.backlog.fresh_snapshot_due =
+      state.now +
+      std::chrono::milliseconds((file_bytes + log_bytes) / kSlowSaveBytesPerMillisecond);
   state.snapshots.request_new();
   return true;
 }
@@ -255,9 +257,9 @@ void begin_snapshot(State& state, Progress& progress) {
   SendSnapshot sending{.file = file, .asked = state.now, .measured_from = state.now};
   set_window(state, sending, 4 * state.options.snapshot_chunk_bytes);
   progress.state = sending;
-  progress.kept_log = KeptLog{.after = file.position.index, .sent_snapshot = true};
+  progress.backlog.kept_log = KeptLog{.after = file.position.index, .sent_snapshot = true};
   state.snapshots.request_compaction();
-  progress.progressed = state.now;
+  progress.backlog.progressed = state.now;
   state.output.events.push_back(SnapshotSent{state.term(), file.position, progress.peer.id, false});
 }
 
@@ -275,15 +277,15 @@ void end_snapshot(State& state, Progress& progress) {
   state.output.events.push_back(
       SnapshotSent{state.term(), sending.file.position, progress.peer.id, true});
   state.snapshots.request_compaction();  // the file is no longer kept for this follower
-  progress.kept_log->after = progress.match;
-  progress.fresh_snapshot_due.reset();
+  progress.backlog.kept_log->after = progress.match;
+  progress.backlog.fresh_snapshot_due.reset();
   // Entries that were sent before the snapshot may be lost.
   progress.next = progress.match.next();
   progress.state = Replicate{};
 }
 
 void release_acknowledged_log(State& state, Progress& progress) {
-  auto& kept = progress.kept_log;
+  auto& kept = progress.backlog.kept_log;
   if (!kept || std::holds_alternative<SendSnapshot>(progress.state)) return;
   // A new member may have a long log to go, and the next snapshot may be saved meanwhile.
   const Member* member = state.configuration().find(progress.peer.id);
@@ -304,7 +306,8 @@ void release_acknowledged_log(State& state, Progress& progress) {
 // An aborted transfer can resume where it stopped, if no newer snapshot is taken before the
 // follower responds again.
 void release_log_if_unresponsive(State& state, const Leader& leader, Progress& progress) {
-  if (progress.kept_log && seems_lost(state, leader, progress)) release_log(state, progress);
+  if (progress.backlog.kept_log && seems_lost(state, leader, progress))
+    release_log(state, progress);
 }
 
 void handle_snapshot_accepted(State& state, Progress& progress, const SnapshotAccepted& reply) {
@@ -323,7 +326,7 @@ void handle_snapshot_accepted(State& state, Progress& progress, const SnapshotAc
     if (whole && ++sending->refused == 2) distrust(state, sending->file);
     return;
   }
-  progress.progressed = state.now;
+  progress.backlog.progressed = state.now;
   sending->has_nothing = false;
   sending->acknowledged_bytes = received;
   sending->sent_bytes = std::max(sending->sent_bytes, received);
@@ -429,7 +432,7 @@ Index compactable(const State& state, const Role& role) {
   const auto* leader = std::get_if<Leader>(&role);
   if (leader == nullptr) return to;
   for (const auto& [id, progress] : leader->followers) {
-    if (progress.kept_log) to = std::min(to, progress.kept_log->after);
+    if (progress.backlog.kept_log) to = std::min(to, progress.backlog.kept_log->after);
   }
   return to;
 }
@@ -438,7 +441,8 @@ void cut_log(State& state, Role& role, Index to) {
   if (to <= state.log.base().index) return;
   if (auto* leader = std::get_if<Leader>(&role)) {
     for (auto& [id, progress] : leader->followers) {
-      if (progress.kept_log && progress.kept_log->after < to) release_log(state, progress);
+      if (progress.backlog.kept_log && progress.backlog.kept_log->after < to)
+        release_log(state, progress);
     }
   }
   state.log.compact(to);
@@ -453,8 +457,8 @@ void compact(State& state, Role& role) {
   if (auto* leader = std::get_if<Leader>(&role); leader != nullptr && !state.snapshots.empty()) {
     for (auto& [id, progress] : leader->followers) {
       keep_log(state, progress);
-      const bool useless =
-          progress.kept_log && progress.kept_log->after < state.mending.unreadable();
+      const bool useless = progress.backlog.kept_log &&
+                           progress.backlog.kept_log->after < state.mending.unreadable();
       if (useless && replaceable) release_log(state, progress);
     }
   }

@@ -13,7 +13,7 @@ Duration wait_for_writes(const State& state, const Progress& to) {
   const Duration sync = state.writes.sync_time().peak(state.now);
   const Fitness* fitness = state.measurements.fitness(to.peer.id, state.now);
   const Duration vote = DiskWrites::kSyncsOfVote * (fitness != nullptr ? fitness->sync_time : sync);
-  return std::min(2 * (to.acknowledging.peak(state.now) + vote), kLongestDiskWait);
+  return std::min(2 * (to.timing.acknowledging.peak(state.now) + vote), kLongestDiskWait);
 }
 
 // Catching up may have used most of the transfer's time. If the leader took writes again before the
@@ -28,7 +28,7 @@ void leave_time_for_vote(State& state, Leader& leader, const Progress& target) {
 }  // namespace
 
 bool is_prepared(const State& state, const Leader& leader, const Progress& progress) {
-  if (progress.awaits_snapshot() || progress.being_repaired) return false;
+  if (progress.awaits_snapshot() || progress.health.being_repaired) return false;
   const auto* replicating = std::get_if<Replicate>(&progress.state);
   if (replicating == nullptr || !progress.heard_within(progress.timeout / 2, state.now))
     return false;

@@ -72,7 +72,7 @@ Duration wait_for_change(const State& state) {
 Duration commit_time(const State& state, const Leader& leader) {
   return quorum_delay(state, [&](const ServerId& id) {
     const Progress* progress = leader.follower(id);
-    return (progress == nullptr ? state.writes.sync_time() : progress->acknowledging)
+    return (progress == nullptr ? state.writes.sync_time() : progress->timing.acknowledging)
         .peak(state.now);
   });
 }
@@ -81,7 +81,8 @@ Duration wait_for_slowest(const State& state, const Leader& leader) {
   Duration slowest{};
   for (const auto& [id, progress] : leader.followers) {
     if (progress.answers(state.now) && state.configuration().is_voter(id))
-      slowest = std::max({slowest, progress.timeout, progress.acknowledging.peak(state.now)});
+      slowest =
+          std::max({slowest, progress.timeout, progress.timing.acknowledging.peak(state.now)});
   }
   return std::clamp<Duration>(4 * (slowest - state.options.election_timeout), {}, kLongestDiskWait);
 }

@@ -153,7 +153,7 @@ void RecoveryCheck::check_repaired() const {
     check_live(!members.has(node.number) || (node.up() && !node.needs_repair()),
                "damage-is-repaired", node.id.name() + " still has a damaged disk");
     const raft::Progress* progress = members.has(node.number) ? leader.follower(node.id) : nullptr;
-    check_live(progress == nullptr || !progress->being_repaired, "damage-is-repaired",
+    check_live(progress == nullptr || !progress->health.being_repaired, "damage-is-repaired",
                "the leader still takes " + node.id.name() + " for damaged");
   }
 }

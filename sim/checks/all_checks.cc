@@ -196,7 +196,8 @@ void AllChecks::check_kept_log(const Node& node, const std::vector<Input>& input
     const auto* sent = std::get_if<raft::SnapshotSent>(&event);
     const raft::Progress* progress =
         sent != nullptr && sent->installed ? leader->follower(sent->follower) : nullptr;
-    if (progress == nullptr || !progress->replicating() || progress->progressed != state.now)
+    if (progress == nullptr || !progress->replicating() ||
+        progress->backlog.progressed != state.now)
       continue;
     // The leader forgets what a follower has acknowledged before a restart.
     const auto is_of_earlier_boot = [&](const Input& input) {

@@ -32,7 +32,7 @@ void check_vote(const std::vector<Node>& nodes, const Node& voter, const raft::S
     if (node.replica->raft().term() >= campaign) continue;
     const raft::Progress* follower = leader->follower(voter.id);
     if (follower == nullptr || follower->peer.incarnation != incarnation) continue;
-    check(follower->promised_until <= node.clock.at(now), "promise-broken", [&] {
+    check(follower->rounds.promised_until <= node.clock.at(now), "promise-broken", [&] {
       return voter.id.name() +
              (candidate == voter.id ? " campaigns" : " votes for " + candidate.name()) +
              ", although it has promised " + node.id.name() + " not to";
@@ -55,12 +55,12 @@ void check_vote(const std::vector<Node>& nodes, const Node& voter, const raft::M
 // follower has restarted since.
 void check_promise(const Node& leads, const raft::Progress& progress, const Node& follower,
                    Instant now) {
-  if (!follower.up() || progress.promised_until <= leads.clock.at(now)) return;
+  if (!follower.up() || progress.rounds.promised_until <= leads.clock.at(now)) return;
   const raft::State& state = follower.replica->raft().state();
   const bool has_stepped = state.now != Instant();  // no promise holds before the first step
   if (state.self != progress.peer || !has_stepped) return;
   constexpr Duration kRounding{2};
-  check(leads.clock.when(progress.promised_until, now) <=
+  check(leads.clock.when(progress.rounds.promised_until, now) <=
             follower.clock.when(state.promise.until, now) + kRounding,
         "promise-forgotten", [&] {
           return follower.id.name() + " made a longer promise to " + leads.id.name() +

@@ -48,7 +48,7 @@ class PromiseTest : public ClockChecksTest {
     const auto& state = nodes_[0].replica->raft().state();
     promised_until_ = std::get<raft::Leader>(nodes_[0].replica->raft().role())
                           .followers.at(id_of(1))
-                          .promised_until;
+                          .rounds.promised_until;
     ANCHOR_ASSERT(promised_until_ > state.now);
   }
 

@@ -12,17 +12,18 @@ namespace {
 void check_progress(const State& state, const Progress& progress) {
   ANCHOR_ASSERT(progress.match < progress.next);
   ANCHOR_ASSERT(progress.next <= state.log.last().index.next());
-  ANCHOR_ASSERT(progress.commit_told <= state.commit_index);
-  ANCHOR_ASSERT(progress.round <= progress.round_asked);
-  ANCHOR_ASSERT(progress.led_at <= state.now);
-  ANCHOR_ASSERT(progress.promised_until <= progress.led_at + state.options.election_timeout);
+  ANCHOR_ASSERT(progress.told.commit_index <= state.commit_index);
+  ANCHOR_ASSERT(progress.rounds.answered <= progress.rounds.asked);
+  ANCHOR_ASSERT(progress.rounds.led_at <= state.now);
+  ANCHOR_ASSERT(progress.rounds.promised_until <=
+                progress.rounds.led_at + state.options.election_timeout);
   if (const auto* sending = std::get_if<SendSnapshot>(&progress.state)) {
     ANCHOR_ASSERT(sending->acknowledged_bytes <= sending->sent_bytes);
     ANCHOR_ASSERT(sending->sent_bytes <= sending->file.size_bytes);
-    ANCHOR_ASSERT(progress.kept_log && progress.kept_log->sent_snapshot);
+    ANCHOR_ASSERT(progress.backlog.kept_log && progress.backlog.kept_log->sent_snapshot);
   }
-  if (progress.kept_log) {
-    ANCHOR_ASSERT(progress.kept_log->after >= state.log.base().index,
+  if (progress.backlog.kept_log) {
+    ANCHOR_ASSERT(progress.backlog.kept_log->after >= state.log.base().index,
                   "entries that a follower needs must be in the log");
   }
   const auto* replicating = std::get_if<Replicate>(&progress.state);

@@ -36,7 +36,7 @@ void Progress::heard(Instant now) {
   if (auto* sending = std::get_if<SendSnapshot>(&state); sending != nullptr && !answers(now))
     sending->returned = now;
   // A silence of all its connections says nothing about the one for entries.
-  if (!answers(now)) data_heard += now - last_heard;
+  if (!answers(now)) timing.data_heard += now - last_heard;
   last_heard = now;
 }
 
@@ -46,7 +46,7 @@ void Progress::probe_from(Index from) {
 }
 
 void Progress::connection_lost() {
-  member_records_told = 0;
+  told.member_records = 0;
   if (auto* sending = std::get_if<SendSnapshot>(&state)) {
     sending->sent_bytes = sending->acknowledged_bytes;
   } else {
@@ -58,8 +58,8 @@ void Progress::connection_lost() {
 void Progress::restarted(Boot newest) {
   boot = newest;
   match = {};
-  echo = {};
-  member_records_told = 0;
+  rounds.echo = {};
+  told.member_records = 0;
   auto* sending = std::get_if<SendSnapshot>(&state);
   if (sending == nullptr) return probe_from(next);
   // The follower has also lost its part of the snapshot.

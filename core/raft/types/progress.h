@@ -2,11 +2,11 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <variant>
 #include <vector>
 
-#include <map>
 #include "core/base/time.h"
 #include "core/raft/types/lasting_delay.h"
 #include "core/raft/types/raft_options.h"
@@ -90,11 +90,90 @@ struct CatchUp {
   Instant began;
 };
 
-// A read of entries from the leader's disk (log_reads.h).
-struct PastRead {
-  Instant requested{};
-  std::uint64_t bytes = 0;
-  Index log_end{};  // at the time of the request
+// The leader's rounds of heartbeats, as far as they concern one follower. Reads and leases rest on
+// them (reads.h, leader_lease.h).
+struct Rounds {
+  // The newest round that was sent to the follower, and the newest that it has answered.
+  Round asked{};
+  Round answered{};
+  // The newest round that it has answered on the connection for entries. If this stays behind
+  // `asked`, a large message is in the way, and the round is repeated in a Heartbeat.
+  Round appended{};
+  // When the round `answered` began. The follower still followed this leader at some later time.
+  // The arrival of the answer would prove nothing, since the answer may have waited for any time in
+  // the network, or while this process was paused.
+  Instant led_at{};
+  // When the follower's promise not to vote for another candidate ends, on the leader's clock. It
+  // counts from the start of a round for the same reason, and is shortened for the clocks' drift.
+  Instant promised_until{};
+  // When the follower sent its newest answer, by its own clock. The leader only sends this back, so
+  // that the follower can bound the age of its data without comparing two clocks.
+  Instant echo{};
+};
+
+// How fast the follower's link and disk are. No guarantee depends on these figures.
+struct Timing {
+  // When it was last heard on the connection for entries and snapshots. Heartbeats take another
+  // connection, and may arrive while this one is blocked (blockage.h).
+  Instant data_heard{};
+  // How long the newest round took, until that is added to the measurements. Of the answers that a
+  // pause has held up, only the last one thus counts.
+  std::optional<Duration> round_trip{};
+  // The time from sending entries until they are acknowledged, and when the newest acknowledged
+  // ones were sent. An idle follower's delay may be old, which the second field shows.
+  LastingDelay acknowledging{};
+  Instant acknowledged_sent{};
+};
+
+// What was last sent to the follower beside entries, so that it is sent only when it has changed.
+struct Told {
+  Index commit_index{};
+  // A revision. It is reset when a message may be lost, because no heartbeat repeats the records.
+  std::uint64_t member_records = 0;
+};
+
+// What the follower says about itself.
+struct Health {
+  // Whether its disk or memory is nearly full. Until the follower answers, these copy the leader's
+  // own flags, since servers of equal size fill up together.
+  bool short_of_disk = false;
+  bool short_of_memory = false;
+  bool applies_late = false;
+  // It asks for help with its data, or has given up its log. It cannot vote.
+  bool being_repaired = false;
+  // If not zero, its state is wrong or was dropped. It then needs a snapshot of this entry or a
+  // later one, whatever its log holds.
+  Index snapshot_wanted{};
+};
+
+// What the leader keeps and waits for while the follower is far behind (snapshot.h). These fields
+// are not in SendSnapshot, because they must outlast a transfer that is restarted or has ended.
+struct Backlog {
+  std::optional<KeptLog> kept_log{};
+  // When the follower last acknowledged more of the log or of a snapshot. A follower that only
+  // answers heartbeats must not keep the log from being cut.
+  Instant progressed{};
+  // When it was last sent a chunk. The follower that has waited longest gets the next one.
+  Instant chunk_sent{};
+  // The snapshot that was too old to be sent, and until when the leader waits for the next one.
+  Index stale_snapshot{};
+  std::optional<Instant> fresh_snapshot_due{};
+};
+
+// Reads of entries from the leader's disk for the follower (log_reads.h).
+struct DiskReads {
+  struct Request {
+    Instant requested{};
+    std::uint64_t bytes = 0;
+    Index log_end{};  // at the time of the request
+  };
+
+  // The first entry of the read that is in progress.
+  std::optional<Index> pending{};
+  // The result of the last read, until it is sent. Progress::next may have moved meanwhile.
+  std::vector<Entry> entries{};
+  // Paces the reads for a learner against the clients' writes.
+  Request last{};
 };
 
 // What a leader knows of one follower.
@@ -104,66 +183,28 @@ struct Progress {
   // The newest boot that has answered in this term. Acknowledgements from earlier boots are void,
   // because the restart may have lost the entries.
   Boot boot{};
-  // The next entry to send.
+  // The next entry to send. It is a guess, which a rejection corrects.
   Index next{};
-  // The follower's log is durable and matches the leader's up to this entry.
+  // The follower's log is durable and matches the leader's up to this entry. Commitment counts
+  // this index, so it comes only from acknowledgements, and falls only with a new boot.
   Index match{};
-  // The newest heartbeat round that was sent to the follower, and the newest that it answered.
-  Round round_asked{};
-  Round round{};
-  // The newest round whose AppendEntries it has answered.
-  Round appended_round{};
-  // When it was last heard at all, and on the connection for entries and snapshots.
-  Instant last_heard{};
-  Instant data_heard{};
-  // The election timeout that suits its link (waits.h).
-  Duration timeout{};
-  // How long the newest round took, until that is added to the measurements.
-  std::optional<Duration> round_trip{};
-  // The time from sending entries until they are acknowledged, and when the newest acknowledged
-  // ones were sent.
-  LastingDelay acknowledging{};
-  Instant acknowledged_sent{};
-  // The start time of the newest round that the follower has answered.
-  Instant led_at{};
-  // When the follower's promise not to vote for another candidate ends, on the leader's clock.
-  Instant promised_until{};
-  // When the follower sent its newest answer, by the follower's own clock.
-  Instant echo{};
-  // The highest commit index that was sent to the follower.
-  Index commit_told{};
-  // The revision of the member records that were last sent to the follower.
-  std::uint64_t member_records_told = 0;
   std::variant<Probe, Replicate, SendSnapshot> state{};
-  std::optional<KeptLog> kept_log{};
-  // The first entry of the read from the disk that is in progress for this follower, and the result
-  // of the last read until it is sent (log_reads.h).
-  std::optional<Index> reading{};
-  std::vector<Entry> read_entries{};
-  PastRead last_read{};
-  // If not zero, the follower needs a snapshot of this entry or a later one, whatever its log
-  // holds.
-  Index snapshot_wanted{};
-  // The snapshot that was too old to be sent, and until when the leader waits for the next one.
-  Index stale_snapshot{};
-  std::optional<Instant> fresh_snapshot_due{};
-  // Whether the follower's disk or memory is nearly full. Until the follower answers, these copy
-  // the leader's own flags, since servers of equal size fill up together.
-  bool short_of_disk = false;
-  bool short_of_memory = false;
-  bool applies_late = false;
-  // The follower asks for help with its data, or has given up its log. It cannot vote.
-  bool being_repaired = false;
-  // When a snapshot chunk was last sent to the follower. The follower that has waited longest gets
-  // the next chunk. Restarting a transfer does not reset this time.
-  Instant chunk_sent{};
-  // When the follower last acknowledged more of the log or of a snapshot.
-  Instant progressed{};
+  // When the follower was last heard, and the election timeout that suits its link (waits.h). A new
+  // leader counts every follower as just heard, or it would step down before the first answers.
+  Instant last_heard{};
+  Duration timeout{};
+
+  Rounds rounds{};
+  Timing timing{};
+  Told told{};
+  Health health{};
+  Backlog backlog{};
+  DiskReads disk_reads{};
   // Set only for a learner that awaits its promotion.
   std::optional<CatchUp> catch_up{};
 
   bool replicating() const { return std::holds_alternative<Replicate>(state); }
-  bool awaits_snapshot() const { return snapshot_wanted > Index(); }
+  bool awaits_snapshot() const { return health.snapshot_wanted > Index(); }
   bool heard_within(Duration time, Instant now) const { return now - last_heard < time; }
   bool answers(Instant now) const { return heard_within(timeout, now); }
   // Returns the size of the entries or snapshot parts that were sent and not acknowledged.

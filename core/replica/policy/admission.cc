@@ -42,11 +42,11 @@ struct RoomReports {
   const raft::State& state;
   const raft::Leader& leader;
   bool own;
-  bool raft::Progress::* reported;
+  bool raft::Health::* reported;
 
   bool has_room(const raft::ServerId& id) const {
     const raft::Progress* progress = leader.follower(id);
-    return !(progress == nullptr ? own : progress->*reported);
+    return !(progress == nullptr ? own : progress->health.*reported);
   }
 
   bool acknowledges(const raft::ServerId& id) const {
@@ -102,7 +102,7 @@ void WriteAdmission::note_log_room(raft::Raft& raft, raft::LogRoom room) {
   log_room_ = room;
   raft::LogRoomChanged event{.term = raft.term(), .room = room, .bytes = raft.log().bytes()};
   for (const auto& [id, progress] : raft.leading()->followers) {
-    if (progress.kept_log) event.kept_for.push_back(id);
+    if (progress.backlog.kept_log) event.kept_for.push_back(id);
   }
   raft.report(std::move(event));
   raft.request_compaction();  // retain entries only for followers that were sent a snapshot
@@ -118,13 +118,13 @@ void WriteAdmission::notice_shortages(raft::Raft& raft) {
   ANCHOR_ASSERT(raft.is_leader());
   const raft::State& state = raft.state();
   const raft::Leader& leader = *raft.leading();
-  const RoomReports disk{state, leader, state.shortage.of_disk(), &raft::Progress::short_of_disk};
+  const RoomReports disk{state, leader, state.shortage.of_disk(), &raft::Health::short_of_disk};
   if (disk.affects_quorum() != short_of_disk_) {
     short_of_disk_ = !short_of_disk_;
     raft.report(raft::DiskRoomChanged{raft.term(), !short_of_disk_, disk.voters()});
   }
   const RoomReports memory{state, leader, state.shortage.of_memory(),
-                           &raft::Progress::short_of_memory};
+                           &raft::Health::short_of_memory};
   if (memory.affects_quorum() != short_of_memory_) {
     short_of_memory_ = !short_of_memory_;
     raft.report(raft::MemoryRoomChanged{raft.term(), !short_of_memory_, memory.voters()});

@@ -54,7 +54,7 @@ const raft::Fitness* fitness_of(const raft::State& state, const raft::Progress& 
 // Returns whether the voter that says this could lead as well as this server would without load.
 bool is_fit(const raft::State& state, const raft::Progress& progress,
             const raft::Fitness& fitness) {
-  if (progress.short_of_disk || progress.short_of_memory) return false;
+  if (progress.health.short_of_disk || progress.health.short_of_memory) return false;
   const Duration slow_sync =
       std::max(state.options.election_timeout / 3, 2 * state.writes.sync_time().peak(state.now));
   return !fitness.rests && fitness.lag < Placement::kStarvedLag && fitness.sync_time < slow_sync &&
@@ -91,9 +91,9 @@ const raft::Progress* best_of(const raft::State& state, const raft::Leader& lead
 // lately needed much less time for that. An idle follower may have an equally slow disk.
 bool stores_faster(const raft::State& state, const raft::Progress& progress,
                    Instant stalled_since) {
-  const Duration time =
-      std::max(progress.acknowledging.last_sample(), progress.acknowledging.peak(state.now));
-  return progress.acknowledged_sent >= stalled_since && 4 * time < state.now - stalled_since;
+  const Duration time = std::max(progress.timing.acknowledging.last_sample(),
+                                 progress.timing.acknowledging.peak(state.now));
+  return progress.timing.acknowledged_sent >= stalled_since && 4 * time < state.now - stalled_since;
 }
 
 // Requires: this leader's disk is stalled.
@@ -130,7 +130,7 @@ bool seems_full(const raft::State& state, const raft::Progress& progress, Durati
   const raft::Fitness* fitness = fitness_of(state, progress);
   const Duration syncs = fitness != nullptr ? 2 * fitness->sync_time : Duration();
   return round_trip > kLongestDistance ||
-         progress.acknowledging.current() > round_trip * 5 / 4 + syncs;
+         progress.timing.acknowledging.current() > round_trip * 5 / 4 + syncs;
 }
 
 enum class OwnQueues : std::uint8_t { kBeforeFullLinks, kBeforeAllLinks };
@@ -168,7 +168,7 @@ std::optional<raft::AdminRefused> refuse_target(const raft::State& state,
   if (!std::ranges::binary_search(state.configuration().voters, target))
     return not_ready(" is not a voter");
   if (to->awaits_snapshot()) return not_ready(" is waiting for a snapshot");
-  if (to->being_repaired) return not_ready(" is being repaired");
+  if (to->health.being_repaired) return not_ready(" is being repaired");
   if (!is_prepared(state, leader, *to)) return not_ready(" does not answer promptly");
   return std::nullopt;
 }
@@ -364,7 +364,7 @@ std::optional<Placement::Move> Placement::move_if_measured_far(raft::Raft& raft,
   if (!measuring.drained && state.commit_index == state.log.last().index)
     measuring.drained = state.now;
   const Instant answered_round = quorum_value(state.configuration(), [&](const raft::ServerId& id) {
-    return id == state.self.id ? state.now : leader.followers.at(id).led_at;
+    return id == state.self.id ? state.now : leader.followers.at(id).rounds.led_at;
   });
   if (!measuring.drained || answered_round < *measuring.drained + kSettling) return std::nullopt;
   end_measuring(raft);

@@ -48,7 +48,7 @@ bool UnappliedWork::admits_long(const raft::Raft& raft) const {
   const Duration timeout = raft.state().timeout;
   if (now >= long_applied_ + (long_applied_ - long_appended_) + timeout) return true;
   return std::ranges::none_of(std::get<raft::Leader>(raft.role()).followers, [&](const auto& each) {
-    return each.second.applies_late && now - each.second.last_heard < timeout;
+    return each.second.health.applies_late && now - each.second.last_heard < timeout;
   });
 }
 

@@ -32,7 +32,7 @@ bool all_have_memory(const ReplicaState& replica) {
       replica.store.stored_bytes() > replica.smallest_memory.holds_bytes)
     return false;
   return std::ranges::none_of(leader->followers, [&](const auto& each) {
-    return each.second.short_of_memory && each.second.answers(replica.now);
+    return each.second.health.short_of_memory && each.second.answers(replica.now);
   });
 }
 

@@ -32,7 +32,7 @@ TEST(Learner, DoesNotConfirmReads) {
   Server leader(Start{.configuration = members_of({1, 2, 3}, {}, {4, 5})});
   make_established_leader(leader);
   leader.ask_to_read(1);
-  const Round asked = leader.progress(4).round_asked;
+  const Round asked = leader.progress(4).rounds.asked;
   for (const int number : {4, 5}) {
     leader.hear(number, leader.term(), AppendAccepted{Index(1), asked});
   }
