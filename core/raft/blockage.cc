@@ -10,6 +10,18 @@
 namespace anchor::raft {
 namespace {
 
+// A follower's path counts as blocked when it has answered only heartbeats for this much longer
+// than its link explains. Its answers may also wait behind the requests that it forwards.
+constexpr Duration kStuck = 10s;
+// A leader waits this long before it gives way. A follower learns of a finding with its next ping,
+// and the leader learns with its own next ping whether that follower still reaches a quorum.
+constexpr Duration kTwoPings = 2600ms;
+static_assert(BlockedPaths::kFresh + kTwoPings + kLongestTimeout < BlockedPaths::kLasts,
+              "a fresh finding must last until the leader has decided");
+// Election timeouts for which a blocked server does not campaign: time for the others to notice,
+// and for a few elections.
+constexpr int kBlockedCampaignTimeouts = 8;
+
 // Returns whether blocked paths keep this server from a quorum of the voters that answer it.
 template <typename Answers>
 bool is_blocked_from_quorum(const State& state, const Answers& answers) {
@@ -53,8 +65,6 @@ std::optional<Instant> forwards_held_up_since(const State& state, const Leader& 
 }
 
 void notice_stuck_followers(State& state, const Leader& leader) {
-  // The follower's answers may also wait behind the requests that it forwards.
-  constexpr Duration kStuck = 10s;
   for (const auto& [id, progress] : leader.followers) {
     const Duration allowed = progress.timeout + kStuck + wait_for_data(state, progress);
     if (progress.answers(state.now) && progress.last_heard - progress.timing.data_heard >= allowed)
@@ -63,9 +73,6 @@ void notice_stuck_followers(State& state, const Leader& leader) {
 }
 
 bool yields_to_blockage(State& state, Leader& leader) {
-  // A follower learns of a finding with its next ping, and this leader learns with its own next
-  // ping whether that follower still reaches a quorum.
-  constexpr Duration kTwoPings = 2600ms;
   const auto answers = [&](const ServerId& id) { return leader.follower(id)->answers(state.now); };
   if (!is_blocked_from_quorum(state, answers)) {
     leader.blocked_since.reset();
@@ -85,8 +92,7 @@ bool yields_to_blockage(State& state, Leader& leader) {
 }
 
 bool blockage_delays_campaign(const State& state, const Follower& follower) {
-  // Time for the others to notice, and for a few elections.
-  const Duration delay = 8 * state.timeout + 2 * wait_for_votes(state);
+  const Duration delay = kBlockedCampaignTimeouts * state.timeout + 2 * wait_for_votes(state);
   const auto answers = [&](const ServerId& id) { return !state.measurements.is_silent(id); };
   return state.now - follower.heard < delay && is_blocked_from_quorum(state, answers);
 }

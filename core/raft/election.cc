@@ -200,7 +200,8 @@ void handle_vote_reply(State& state, Role& role, const Message& message, const V
 // --- Stalled and damaged disks ------------------------------------------------------------------
 
 bool disk_delays_campaign(const State& state, const Follower& follower) {
-  const bool patient = state.now - follower.heard < 8 * state.options.election_timeout;
+  const bool patient =
+      state.now - follower.heard < kStalledCampaignTimeouts * state.options.election_timeout;
   return state.disk_stalls() && (patient || !state.writes.hard_state_durable());
 }
 

@@ -18,6 +18,9 @@
 namespace anchor::raft {
 namespace {
 
+// How often a leader updates the member records. Each update costs one more write on every member.
+constexpr Duration kMemberRecordsInterval = 1s;
+
 std::string milliseconds(Duration duration) {
   return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count()) +
          " ms";
@@ -432,8 +435,7 @@ void Raft::rewrite_damaged_log(PersistBatch& batch) {
 void Raft::record_members(Leader& leader) {
   const bool alone = configuration().members.size() == 1;
   if (state_.start.number == 0 || alone || state_.now < leader.member_records_due) return;
-  // Each update costs one more write on every member.
-  leader.member_records_due = state_.now + 1s;
+  leader.member_records_due = state_.now + kMemberRecordsInterval;
   const MemberRecord own{.peer = state_.self,
                          .boot = state_.boot,
                          .start_number = state_.start.number,

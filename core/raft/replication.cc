@@ -269,8 +269,6 @@ Instant quorum_heard(const State& state, const Leader& leader) {
 }
 
 Instant quorum_lost(const State& state, const Leader& leader) {
-  // While a voter is down, one lost packet may silence the quorum until TCP has sent it again.
-  constexpr Duration kResending = 200ms;
   const auto is_down = [&](const auto& follower) {
     return !follower.second.heard_within(kLongestTimeout, state.now) &&
            state.configuration().is_voter(follower.first);

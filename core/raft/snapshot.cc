@@ -10,6 +10,33 @@
 namespace anchor::raft {
 namespace {
 
+// --- Tuning: how long the log is kept for a follower --------------------------------------------
+
+// Election timeouts without an answer, or without progress, after which a follower seems lost.
+constexpr int kLostTimeouts = 10;
+// A transfer that has begun outlasts a silence of this length, since it may have taken hours.
+constexpr Duration kLongPause = 60s;
+static_assert(kLongPause >= kLostTimeouts * kLongestTimeout,
+              "a begun transfer must be worth more patience, also on the slowest link");
+// A slow disk, on which a follower reads the whole file back before it acknowledges the last part.
+constexpr std::uint64_t kSlowReadBytesPerMillisecond = 32 << 10;
+
+// --- Tuning: sending a snapshot -----------------------------------------------------------------
+
+// A learner waits for a new snapshot only if more entries than this follow the newest one. Fewer
+// are sent in about the time of a save.
+constexpr std::uint64_t kShortLogBytes = 64 << 20;
+// A slow save, which bounds that wait.
+constexpr std::uint64_t kSlowSaveBytesPerMillisecond = 20 << 10;
+// The window, in chunks. With two, one is on its way while the other is acknowledged.
+constexpr std::uint64_t kFewestChunks = 2;
+constexpr std::uint64_t kFirstChunks = 4;
+static_assert(kFewestChunks <= kFirstChunks);
+// Sending a file of this size again costs no more than asking how much of it has arrived.
+constexpr std::uint64_t kTinyFileBytes = 4 << 10;
+// A snapshot that is refused once may have been damaged in transit; twice, probably on this disk.
+constexpr int kRefusalsOfDamagedFile = 2;
+
 Duration round_trip_to(const State& state, const Progress& progress) {
   const Measurements::Link* link = state.measurements.link(progress.peer.id);
   return link == nullptr ? Duration() : link->round_trip.peak(state.now);
@@ -38,23 +65,22 @@ Duration round_of_chunks(const State& state, const Leader& leader) {
 // for its link and its disk. A transfer in progress gets time for two more chunks, since one may
 // have been lost. While there is room, it also outlasts a long pause: it may have taken hours.
 bool seems_lost(const State& state, const Leader& leader, const Progress& progress) {
-  constexpr Duration kLongPause = 60s;
   const auto* sending = std::get_if<SendSnapshot>(&progress.state);
   const bool ample = room_of_log(state) == LogRoom::kAmple;
   const bool has_begun = sending != nullptr && sending->acknowledged_bytes > 0;
   const bool outlasts_pause = has_begun && ample && !state.shortage.of_disk();
   if (outlasts_pause && !progress.answers(state.now))
-    return !progress.heard_within(std::max(kLongPause, 10 * progress.timeout), state.now);
-  if (!progress.heard_within((ample ? 10 : 1) * progress.timeout, state.now)) return true;
+    return !progress.heard_within(std::max(kLongPause, kLostTimeouts * progress.timeout),
+                                  state.now);
+  if (!progress.heard_within((ample ? kLostTimeouts : 1) * progress.timeout, state.now))
+    return true;
   if (!progress.backlog.kept_log->sent_snapshot) return false;
-  Duration patience = 10 * progress.timeout + wait_for_data(state, progress);
+  Duration patience = kLostTimeouts * progress.timeout + wait_for_data(state, progress);
   // Installing a snapshot takes about twice the syncs of a vote.
   if (const Fitness* fitness = state.measurements.fitness(progress.peer.id, state.now))
     patience += std::min(4 * DiskWrites::kSyncsOfVote * fitness->sync_time, kLongestDiskWait);
   if (sending != nullptr) {
     patience += 2 * round_of_chunks(state, leader);
-    // A follower reads the whole file back before it acknowledges the last part.
-    constexpr std::uint64_t kSlowReadBytesPerMillisecond = 32 << 10;
     patience += std::chrono::milliseconds(sending->file.size_bytes / kSlowReadBytesPerMillisecond);
   }
   // The first answer after a pause acknowledges no chunk yet.
@@ -75,8 +101,8 @@ bool window_open(const SendSnapshot& sending) {
 
 void set_window(const State& state, SendSnapshot& sending, std::uint64_t bytes) {
   const Options& options = state.options;
-  sending.window_bytes =
-      std::min(std::max(bytes, 2 * options.snapshot_chunk_bytes), options.snapshot_window_bytes);
+  sending.window_bytes = std::min(std::max(bytes, kFewestChunks * options.snapshot_chunk_bytes),
+                                  options.snapshot_window_bytes);
 }
 
 // The window is what the link carries in two round trips and a bit. So it doubles while it is the
@@ -120,15 +146,13 @@ void send_part(State& state, const Progress& progress, const SnapshotFile& file,
 }
 
 // Silence does not mean that anything was lost: the link may be slow, or the follower paused. So
-// only the last byte is sent again. The answer to it shows whether a part is missing. A tiny file
-// costs no more than that question.
+// only the last byte is sent again. The answer to it shows whether a part is missing.
 void ask_for_progress(State& state, const Progress& progress, SendSnapshot& sending) {
-  constexpr std::uint64_t kTinyBytes = 4 << 10;
   sending.asked = state.now;
   sending.gap = SendSnapshot::Gap::kSuspected;
   if (std::exchange(sending.has_nothing, false))
     sending.sent_bytes = sending.acknowledged_bytes = 0;
-  if (sending.file.size_bytes <= std::min(kTinyBytes, state.options.snapshot_chunk_bytes))
+  if (sending.file.size_bytes <= std::min(kTinyFileBytes, state.options.snapshot_chunk_bytes))
     sending.sent_bytes = sending.acknowledged_bytes;
   if (sending.sent_bytes > sending.acknowledged_bytes && progress.answers(state.now))
     send_part(state, progress, sending.file, sending.sent_bytes - 1, 1);
@@ -231,8 +255,6 @@ bool wants_snapshot(State& state, const Progress& progress) {
 
 // A quorum may need a voter, so that one gets what there is.
 bool awaits_fresh_snapshot(State& state, Progress& progress) {
-  constexpr std::uint64_t kShortLogBytes = 64 << 20;
-  constexpr std::uint64_t kSlowSaveBytesPerMillisecond = 20 << 10;
   if (!state.configuration().is_learner(progress.peer.id) || state.shortage.of_disk()) return false;
   if (progress.backlog.fresh_snapshot_due) {
     return state.snapshot_index() == progress.backlog.stale_snapshot &&
@@ -255,7 +277,7 @@ void begin_snapshot(State& state, Progress& progress) {
   ANCHOR_ASSERT(progress.next <= state.log.base().index || progress.awaits_snapshot());
   const SnapshotFile& file = state.snapshots.newest();
   SendSnapshot sending{.file = file, .asked = state.now, .measured_from = state.now};
-  set_window(state, sending, 4 * state.options.snapshot_chunk_bytes);
+  set_window(state, sending, kFirstChunks * state.options.snapshot_chunk_bytes);
   progress.state = sending;
   progress.backlog.kept_log = KeptLog{.after = file.position.index, .sent_snapshot = true};
   state.snapshots.request_compaction();
@@ -321,9 +343,7 @@ void handle_snapshot_accepted(State& state, Progress& progress, const SnapshotAc
     // Restart from zero only if no progress is reported before the next question is due.
     if (std::exchange(sending->has_nothing, true)) return;
     const bool whole = sending->acknowledged_bytes == sending->file.size_bytes;
-    // The first time, the file may have been damaged in transit; the second time, probably on this
-    // disk.
-    if (whole && ++sending->refused == 2) distrust(state, sending->file);
+    if (whole && ++sending->refused == kRefusalsOfDamagedFile) distrust(state, sending->file);
     return;
   }
   progress.backlog.progressed = state.now;
@@ -415,7 +435,8 @@ void snapshot_saved(State& state, Role& role, const SnapshotFile& file) {
   if (auto* leader = std::get_if<Leader>(&role)) {
     for (auto& [id, progress] : leader->followers) {
       const auto* sending = std::get_if<SendSnapshot>(&progress.state);
-      if (sending != nullptr && sending->refused >= 2) progress.probe_from(progress.next);
+      if (sending != nullptr && sending->refused >= kRefusalsOfDamagedFile)
+        progress.probe_from(progress.next);
     }
   }
   state.snapshots.add(file);

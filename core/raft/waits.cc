@@ -36,7 +36,6 @@ Instant campaign_due(const State& state, Duration patience) {
 }
 
 Instant election_given_up(const State& state, Duration patience) {
-  constexpr std::uint64_t kMostDoublings = 3;
   const std::uint64_t failed = std::max<std::uint64_t>(state.terms_without_leader, 1) - 1;
   const Duration doubled = state.options.election_timeout * (1 << std::min(failed, kMostDoublings));
   const Duration wait = stretched(patience, std::max(state.timeout, doubled), state.options);
@@ -89,8 +88,6 @@ Duration wait_for_slowest(const State& state, const Leader& leader) {
 
 // A message counts only when all of it has arrived.
 Duration wait_for_data(const State& state, const Progress& progress) {
-  // What TCP still carries with 1 % loss and a round trip of 300 ms.
-  constexpr std::uint64_t kSlowestBytesPerMillisecond = 64;
   const std::uint64_t largest = std::holds_alternative<SendSnapshot>(progress.state)
                                     ? state.options.snapshot_chunk_bytes
                                     : kCommandBytesMost;

@@ -11,10 +11,28 @@ namespace anchor::raft {
 // only decides when a server gives up, so no guarantee depends on it: promises keep the configured
 // length (leader_lease.h).
 
+// --- Tuning -------------------------------------------------------------------------------------
+
 // The bounds of an election timeout, and of what slow disks add to it. A longer configured timeout
 // still applies.
 inline constexpr Duration kLongestTimeout = 5s;
 inline constexpr Duration kLongestDiskWait = 20s;
+static_assert(kLongestTimeout < Fitness::kLongest,
+              "a usable link must not look like a missing one");
+// After failed elections, the wait doubles at most this often. Longer waits would delay the
+// recovery when the fault has ended.
+inline constexpr std::uint64_t kMostDoublings = 3;
+// Configured timeouts for which a server with a stalled disk leaves the campaign to others.
+inline constexpr int kStalledCampaignTimeouts = 8;
+static_assert(kStalledCampaignTimeouts >= 1 << kMostDoublings,
+              "the others must get the time of their longest election");
+// While a voter is down, one lost packet may silence the quorum until TCP has sent it again. This
+// is Linux's shortest time for that.
+inline constexpr Duration kResending = 200ms;
+// What TCP still carries with 1 % loss and a round trip of 300 ms.
+inline constexpr std::uint64_t kSlowestBytesPerMillisecond = 64;
+
+// --- Waits --------------------------------------------------------------------------------------
 
 // Returns the longest delay within the fastest quorum.
 template <typename DelayOf>

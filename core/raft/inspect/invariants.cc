@@ -9,6 +9,9 @@
 namespace anchor::raft {
 namespace {
 
+// The outline is checked against this many of the newest entries. Checking all would take too long.
+constexpr std::size_t kCheckedEntries = 64;
+
 void check_progress(const State& state, const Progress& progress) {
   ANCHOR_ASSERT(progress.match < progress.next);
   ANCHOR_ASSERT(progress.next <= state.log.last().index.next());
@@ -68,13 +71,11 @@ void check_leader(const State& state, const Leader& leader) {
   }
 }
 
-// Checks the outline against the newest entries. Checking all would take too long.
 void check_log(const Log& log) {
-  constexpr std::size_t kNewest = 64;
   ANCHOR_ASSERT(log.base().index <= log.released_index());
   ANCHOR_ASSERT(log.released_index() <= log.durable_index());
   const Index last = log.last().index;
-  for (Index index = last; index > log.released_index() && last - index < kNewest;
+  for (Index index = last; index > log.released_index() && last - index < kCheckedEntries;
        index = index.previous()) {
     const Entry& entry = log.at(index);
     ANCHOR_ASSERT(log.contains({entry.index, entry.term}) && entry.index == index);

@@ -9,6 +9,10 @@
 namespace anchor::raft {
 namespace {
 
+// No server is started this often. If the number were recorded, it would keep out all later
+// processes.
+constexpr std::uint64_t kBootsMost = std::uint64_t{1} << 62;
+
 // Returns whether the process has been heard within an election timeout. A follower hears only its
 // leader.
 bool answers(const State& state, const Role& role, const ServerStart& process) {
@@ -24,9 +28,6 @@ bool answers(const State& state, const Role& role, const ServerStart& process) {
 std::optional<StartRefusal> refuse_start(const Raft& raft, const ServerStart& start) {
   const State& state = raft.state();
   const Role& role = raft.role();
-  // No server is started this often. If the number were recorded, it would keep out all later
-  // processes.
-  constexpr std::uint64_t kBootsMost = std::uint64_t{1} << 62;
   if (start.boot.value() > kBootsMost) {
     return StartRefusal{StartRefusal::Kind::kDuplicate, "its boot number is impossibly high"};
   }

@@ -59,4 +59,12 @@ struct Options {
   }
 };
 
+static_assert(3 * Options{}.heartbeat_interval < Options{}.election_timeout,
+              "two lost heartbeats must not cause an election");
+static_assert(Options{}.append_bytes < Options{}.window_bytes &&
+                  Options{}.snapshot_chunk_bytes < Options{}.snapshot_window_bytes,
+              "a window must hold several messages");
+static_assert(Options{}.trailing_bytes + Options{}.uncommitted_bytes < Options{}.log_bytes / 2,
+              "entries that no snapshot removes must not delay writes");
+
 }  // namespace anchor::raft

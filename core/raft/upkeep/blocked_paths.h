@@ -22,6 +22,7 @@ class BlockedPaths {
   static constexpr Duration kLasts = 15s;
   // A finding outlasts the repair of its path, so only one that is this fresh replaces a leader.
   static constexpr Duration kFresh = 3s;
+  static_assert(kFresh < kLasts);
 
   // Call for each Ping and Pong from the peer.
   void heard(const ServerId& id, Instant now);

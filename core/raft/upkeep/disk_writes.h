@@ -15,6 +15,13 @@ class DiskWrites {
  public:
   // A write of the hard state makes up to this many syncs.
   static constexpr int kSyncsOfVote = 4;
+  // A batch that replaces files may take as long as this many syncs.
+  static constexpr int kSyncsOfReplacing = 20;
+  static_assert(kSyncsOfReplacing > kSyncsOfVote, "such a batch may include the hard state");
+  // A slower disk gets no more time for that, or it would never count as stalled.
+  static constexpr Duration kSlowestSoundSync = 1s;
+  // How long a commit index waits for a batch that is written anyway.
+  static constexpr Duration kCommitIndexDelay = 1s;
 
   explicit DiskWrites(Index stored_commit_index) : stored_commit_index_(stored_commit_index) {}
 
@@ -55,9 +62,8 @@ class DiskWrites {
   // Returns how long a sound disk may need for an unfinished batch that replaces files; zero if
   // there is none.
   Duration replacing_time(Instant now) const {
-    constexpr int kSyncs = 20;
     if (replacing_write_ <= durable_) return {};
-    return kSyncs * std::min<Duration>(sync_time_.peak(now), 1s);
+    return kSyncsOfReplacing * std::min(sync_time_.peak(now), kSlowestSoundSync);
   }
 
   // Call after each change of the hard state. State::send() then holds messages back until this
@@ -93,9 +99,6 @@ class DiskWrites {
   }
 
  private:
-  // How long a commit index waits for a batch that is written anyway.
-  static constexpr Duration kCommitIndexDelay = 1s;
-
   WriteId next_{1};
   WriteId durable_;
   // For each batch after `durable_`: when it was handed to the disk, or later when the disk

@@ -3,6 +3,16 @@
 #include <algorithm>
 
 namespace anchor::raft {
+namespace {
+
+// Pings are sent about once a second, and some are lost with a connection. So a peer is silent only
+// after several, and its last answer counts for about as long.
+constexpr std::uint64_t kPingsUntilSilent = 4;
+constexpr Duration kFitnessCounts = 4s;
+// Bounds the memory of a server whose elections never end.
+constexpr std::size_t kMostElections = 1000;
+
+}  // namespace
 
 const Measurements::Link* Measurements::link(const ServerId& id) const {
   const auto found = links_.find(id);
@@ -24,14 +34,14 @@ void Measurements::add_fitness(const ServerId& id, const Fitness& fitness, Insta
 
 bool Measurements::is_silent(const ServerId& id) const {
   const Link* known = link(id);
-  return known != nullptr && known->unanswered_pings >= 4;
+  return known != nullptr && known->unanswered_pings >= kPingsUntilSilent;
 }
 
 const Fitness* Measurements::fitness(const ServerId& id, Instant now) const {
-  constexpr Duration kFresh = 4s;
   const Link* known = link(id);
-  return known != nullptr && known->fitness && now - known->answered < kFresh ? &*known->fitness
-                                                                              : nullptr;
+  return known != nullptr && known->fitness && now - known->answered < kFitnessCounts
+             ? &*known->fitness
+             : nullptr;
 }
 
 void Measurements::keep_only(const Configuration& members) {
@@ -52,9 +62,8 @@ Duration Measurements::lag() const {
 }
 
 void Measurements::note_election(Instant now) {
-  constexpr std::size_t kMost = 1000;
   elections_.push_back(now);
-  if (elections_.size() > kMost) elections_.pop_front();
+  if (elections_.size() > kMostElections) elections_.pop_front();
 }
 
 std::size_t Measurements::elections_since(Instant time) const {
