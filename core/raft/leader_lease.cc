@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/raft/state.h"
 #include "core/raft/types/configuration.h"
 #include "core/raft/waits.h"
@@ -52,6 +53,7 @@ void begin_round(State& state, Leader& leader) {
 }
 
 std::optional<Instant> round_began(const Leader& leader, Round round) {
+  ANCHOR_ASSERT(round <= leader.round);
   const std::uint64_t ago = leader.round.value() - round.value();
   if (ago >= leader.rounds_began.size()) return std::nullopt;
   return leader.rounds_began[leader.rounds_began.size() - 1 - ago];

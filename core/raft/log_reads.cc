@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/assert.h"
 #include "core/raft/snapshot.h"
 
 namespace anchor::raft {
@@ -29,6 +30,7 @@ bool read_must_wait(const State& state, const Progress& progress) {
 
 std::vector<Entry> next_entries(State& state, Progress& progress) {
   const Log& log = state.log;
+  ANCHOR_ASSERT(progress.next > log.base().index && progress.next <= log.last().index);
   std::vector<Entry> read = std::exchange(progress.disk_reads.entries, {});
   if (progress.next > log.released_index()) {
     return log.from(progress.next, state.options.append_bytes);
@@ -58,6 +60,7 @@ void entries_read(State& state, Role& role, const LogRead& read, std::vector<Ent
   const Index missing = read.first + entries.size();
   if (missing <= read.last &&
       missing > std::max(state.log.base().index, state.mending.unreadable())) {
+    ANCHOR_ASSERT(missing <= state.commit_index);
     state.mending.give_up_entry(missing, state.snapshots);
     state.output.events.push_back(LogDamaged{state.term(), missing});
   }

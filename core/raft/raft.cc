@@ -269,6 +269,8 @@ void Raft::hold_proposals(Hold hold) {
 void Raft::request_read_index(std::uint64_t context, bool lease) {
   const std::optional<KnownLeader> known = leader();
   ANCHOR_ASSERT(known.has_value());
+  ANCHOR_ASSERT(context >= read_context_);
+  read_context_ = context;
   if (auto* self = std::get_if<Leader>(&role_)) {
     add_read_request(self->reads, {std::nullopt, context, lease});
   } else {

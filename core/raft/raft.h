@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/assert.h"
 #include "core/base/time.h"
 #include "core/raft/blockage.h"
 #include "core/raft/heartbeats.h"
@@ -55,8 +56,7 @@ class Raft {
   // has stepped down because its disk stalls must still turn requests back.
   void reply(const Peer& to, ForwardReply reply) { state_.send_without_term(to, std::move(reply)); }
 
-  // Records that batch `id` and all before it are durable. Requires: `id` was handed out, and calls
-  // come in the order of the ids.
+  // Records that batch `id` and all before it are durable. Requires: `id` was handed out.
   void persisted(WriteId id);
   // Call when the connection to the peer was lost: messages in flight may not have arrived.
   void peer_unreachable(const ServerId& peer);
@@ -83,7 +83,7 @@ class Raft {
   void release_proposals() { as_leader().hold.reset(); }
   // Requests a read index from the leader, which may be this server. Requests may be lost with a
   // leader, so the caller repeats them. With `lease` the leader may answer from its lease, without
-  // asking a quorum. Requires: leader() is known, and `context` grows with each call in a boot.
+  // asking a quorum. Requires: leader() is known, and `context` never falls in a boot.
   void request_read_index(std::uint64_t context, bool lease);
 
   // Call when a snapshot of this server's own state is durable.
@@ -155,10 +155,14 @@ class Raft {
 
   // Frees the memory of old entries up to `applied`, which the state machine no longer needs.
   void release_entries(Index applied) {
+    ANCHOR_ASSERT(applied <= commit_index());
     if (!state_.mending.rewrite_due()) state_.log.release(applied, state_.options.tail_bytes);
   }
   // See KeptSnapshots::purge() and PersistBatch::shrink.
-  void purge(Index applied) { state_.snapshots.purge(applied); }
+  void purge(Index applied) {
+    ANCHOR_ASSERT(applied <= commit_index());
+    state_.snapshots.purge(applied);
+  }
   void request_shrink() { state_.shortage.request_shrink(); }
   // Call when a file of this server is found damaged.
   void mend(const DiskDamage& damage, Index applied);
@@ -223,6 +227,8 @@ class Raft {
 
   State state_;
   Role role_;
+  // Of the last request_read_index().
+  std::uint64_t read_context_ = 0;
 };
 
 }  // namespace anchor::raft

@@ -139,6 +139,7 @@ LogPosition append_as_leader(State& state, Leader& leader, decltype(Entry::paylo
 }
 
 void handle_append_accepted(State& state, Progress& progress, const AppendAccepted& reply) {
+  ANCHOR_ASSERT(reply.match_index <= state.log.last().index);
   if (reply.match_index > progress.match) progress.backlog.progressed = state.now;
   progress.match = std::max(progress.match, reply.match_index);
   progress.next = std::max(progress.next, progress.match.next());
@@ -311,6 +312,7 @@ void advance_commit_index(State& state, Leader& leader) {
 }
 
 void learn_commit_index(State& state, const Follower& follower, Index leader_commit) {
+  ANCHOR_ASSERT(follower.leader.has_value());
   state.commit(std::min(leader_commit, follower.verified));
 }
 

@@ -295,6 +295,7 @@ void send_snapshot(State& state, Leader& leader, Progress& progress) {
 }
 
 void end_snapshot(State& state, Progress& progress) {
+  ANCHOR_ASSERT(std::holds_alternative<SendSnapshot>(progress.state));
   const auto& sending = std::get<SendSnapshot>(progress.state);
   state.output.events.push_back(
       SnapshotSent{state.term(), sending.file.position, progress.peer.id, true});
@@ -460,6 +461,7 @@ Index compactable(const State& state, const Role& role) {
 
 void cut_log(State& state, Role& role, Index to) {
   if (to <= state.log.base().index) return;
+  ANCHOR_ASSERT(to <= state.snapshot_index());
   if (auto* leader = std::get_if<Leader>(&role)) {
     for (auto& [id, progress] : leader->followers) {
       if (progress.backlog.kept_log && progress.backlog.kept_log->after < to)

@@ -30,12 +30,13 @@ State::State(Options given, std::uint64_t seed, Recovered recovered)
   ANCHOR_ASSERT(options.max_clock_drift_ppm < 1'000'000);
   ANCHOR_ASSERT(log.last().term <= hard_state.term);
   ANCHOR_ASSERT(log.configuration() != nullptr);
-  ANCHOR_ASSERT(log.base().index == Index() || !snapshots.empty());
+  ANCHOR_ASSERT(log.base().index <= snapshots.last_index());
   ANCHOR_ASSERT(commit_index >= log.released_index() && commit_index <= log.last().index);
 }
 
 void State::distrust_state(Index index) {
   if (index <= hard_state.distrusted) return;
+  ANCHOR_ASSERT(index > snapshot_index());
   hard_state.distrusted = index;
   writes.hard_state_changed();
 }

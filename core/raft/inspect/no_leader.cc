@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "core/base/assert.h"
 #include "core/raft/election.h"
 #include "core/raft/types/configuration.h"
 
@@ -76,6 +77,7 @@ std::vector<ServerId> damaged_among(const State& state, std::vector<ServerId> id
 
 // Requires: this server may campaign.
 NoLeader explain_missing_votes(const State& state) {
+  ANCHOR_ASSERT(state.may_campaign());
   const Configuration& configuration = state.configuration();
   const MissingVotes votes = missing_votes(state, configuration.voters);
   NoLeader why;
@@ -118,6 +120,7 @@ bool waits_for_disk(const State& state, const Role& role) {
 }  // namespace
 
 NoLeader explain_no_leader(const Raft& raft) {
+  ANCHOR_ASSERT(!raft.leader());
   const State& state = raft.state();
   if (state.removed) return {"this server was removed from the cluster", {}};
   if (state.trust.replaced()) return {"a restored or recovered cluster has replaced this one", {}};

@@ -84,6 +84,7 @@ class DiskWrites {
   // unwritten entries. A batch is atomic, so the disk then never has a commit index beyond its log.
   bool finish(PersistBatch& batch, const HardState& hard_state, Index commit_index, Instant now) {
     ANCHOR_ASSERT(batch.id == next_ && stored_commit_index_ <= commit_index);
+    ANCHOR_ASSERT(batch.entries.empty() || commit_index <= batch.entries.back().index);
     if (hard_state_write_ == next_) batch.hard_state = hard_state;
     const bool unstored = commit_index > stored_commit_index_ || batch.rewrites_log;
     if (!unstored) commit_index_due_.reset();

@@ -25,7 +25,7 @@ class KeptSnapshots {
   // Returns the last entry that a snapshot covers; zero without a snapshot.
   Index last_index() const { return empty() ? Index() : index_of(newest()); }
 
-  // Requires: the file is durable.
+  // Call when the file is durable.
   void add(const SnapshotFile& file) {
     std::erase_if(files_, [&](const SnapshotFile& old) { return old.position == file.position; });
     files_.insert(std::ranges::upper_bound(files_, index_of(file), {}, index_of), file);
