@@ -149,7 +149,7 @@ void send_part(State& state, const Progress& progress, const SnapshotFile& file,
 // only the last byte is sent again. The answer to it shows whether a part is missing.
 void ask_for_progress(State& state, const Progress& progress, SendSnapshot& sending) {
   sending.asked = state.now;
-  sending.gap = SendSnapshot::Gap::kSuspected;
+  sending.went_back = false;
   if (std::exchange(sending.has_nothing, false))
     sending.sent_bytes = sending.acknowledged_bytes = 0;
   if (sending.file.size_bytes <= std::min(kTinyFileBytes, state.options.snapshot_chunk_bytes))
@@ -159,9 +159,7 @@ void ask_for_progress(State& state, const Progress& progress, SendSnapshot& send
 }
 
 void fill_gap(const State& state, SendSnapshot& sending, const SnapshotAccepted& reply) {
-  using enum SendSnapshot::Gap;
-  if (sending.gap == kFilled || !reply.gap.value_or(sending.gap == kSuspected)) return;
-  sending.gap = kFilled;
+  if (!reply.gap.value_or(false) || std::exchange(sending.went_back, true)) return;
   sending.sent_bytes = sending.acknowledged_bytes;
   set_window(state, sending, sending.window_bytes / 2);
   // What was carried before the gap would widen the window again with the next answer.
@@ -351,7 +349,7 @@ void handle_snapshot_accepted(State& state, Progress& progress, const SnapshotAc
   sending->has_nothing = false;
   sending->acknowledged_bytes = received;
   sending->sent_bytes = std::max(sending->sent_bytes, received);
-  sending->gap = SendSnapshot::Gap::kUnexpected;
+  sending->went_back = false;
   fit_window(state, progress, *sending);
 }
 

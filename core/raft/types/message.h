@@ -232,7 +232,7 @@ struct SnapshotAccepted {
   LogPosition position;
   std::uint64_t received_bytes = 0;
   // Whether the part that this answers began after `received_bytes`, so that an earlier one is
-  // missing. Nullopt from versions up to 0.4.0.
+  // missing. Nullopt counts as false.
   std::optional<bool> gap{};
 
   friend bool operator==(const SnapshotAccepted&, const SnapshotAccepted&) = default;

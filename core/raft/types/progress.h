@@ -60,10 +60,9 @@ struct SendSnapshot {
   Instant asked{};
   // When the follower has last answered after a silence.
   Instant returned{};
-  // What a missing part causes. A gap is reported for each part that follows it, so the leader goes
-  // back only once, until there is progress or it asks again.
-  enum class Gap : std::uint8_t { kUnexpected, kSuspected, kFilled };
-  Gap gap = Gap::kUnexpected;
+  // A gap is reported for each part that follows it, so the leader goes back only once, until there
+  // is progress or it asks again.
+  bool went_back = false;
   // Maximum unacknowledged bytes. It follows what was acknowledged since `measured_from`, when
   // `measured_bytes` were.
   std::uint64_t window_bytes = 0;

@@ -85,14 +85,13 @@ TEST(SnapshotSender, GoesBackOnceForGap) {
   EXPECT_EQ(offsets(leader.take_chunks()), (Offsets{100, 200}));
 }
 
-TEST(SnapshotSender, InfersGapFromOldVersionsAnswerToQuestion) {
+TEST(SnapshotSender, GoesBackAgainAfterQuestion) {
   Server leader = make_sender();
   accept(leader, 100);
+  report_gap(leader, 100, true);
   leader.take_chunks();
-  accept(leader, 100);
-  EXPECT_TRUE(leader.take_chunks().empty());
   wait_until_resending(leader);
-  accept(leader, 100);
+  report_gap(leader, 100, true);
   EXPECT_EQ(offsets(leader.take_chunks()), (Offsets{249, 100, 200}));
 }
 
