@@ -135,8 +135,8 @@ class Raft {
 
   // --- Upkeep: what the paper leaves out --------------------------------------------------------
 
-  // Pings (heartbeats.h). The layer above answers each Ping that accepts_from_member(), because
-  // most of a Pong is its knowledge.
+  // Pings (heartbeats.h). The layer above answers each Ping that passes accepts_from_member(),
+  // because a Pong also has its priority and its clock.
   bool ping_if_due() { return raft::ping_if_due(state_); }
   void ping_now() { ping_voters(state_, false); }
   void answer_ping(const Peer& from, const Pong& pong) { raft::answer_ping(state_, from, pong); }

@@ -7,7 +7,8 @@
 namespace anchor::raft {
 
 // Timeouts and limits of a server; the defaults suit a LAN. They do not influence what an entry
-// does when it is applied.
+// does when it is applied. Only core/replica/policy reads `leader_priority`, `moves_for_speed` and
+// `uncommitted_bytes`.
 // Requires (checked by `Raft`): heartbeat_interval < election_timeout / 3, and max_clock_drift_ppm
 // < 1,000,000.
 struct Options {

@@ -25,6 +25,8 @@ class Measurements {
     Instant answered{};
     std::uint64_t unanswered_pings = 0;
   };
+  // A process is starved if its timers are usually this late.
+  static constexpr Duration kStarvedLag = 15ms;
 
   // Returns null if nothing is known about the peer.
   const Link* link(const ServerId& id) const;

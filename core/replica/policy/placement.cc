@@ -57,8 +57,8 @@ bool is_fit(const raft::State& state, const raft::Progress& progress,
   if (progress.health.short_of_disk || progress.health.short_of_memory) return false;
   const Duration slow_sync =
       std::max(state.options.election_timeout / 3, 2 * state.writes.sync_time().peak(state.now));
-  return !fitness.rests && fitness.lag < Placement::kStarvedLag && fitness.sync_time < slow_sync &&
-         fitness.distance < raft::Fitness::kLongest;
+  return !fitness.rests && fitness.lag < raft::Measurements::kStarvedLag &&
+         fitness.sync_time < slow_sync && fitness.distance < raft::Fitness::kLongest;
 }
 
 // Returns the best of the prepared voters that `qualifies`; null if there is none. A voter that
@@ -274,7 +274,8 @@ std::optional<Placement::Advantage> Placement::advantage_of(const raft::Raft& ra
     return Advantage::kPaths;
   const Duration lag = state.measurements.lag();
   const auto* outdone = std::get_if<Outdone>(&term_.search);
-  const Duration starved_lag = kStarvedLag / (outdone != nullptr && outdone->starved ? 2 : 1);
+  const Duration starved_lag =
+      raft::Measurements::kStarvedLag / (outdone != nullptr && outdone->starved ? 2 : 1);
   if (options.moves_for_speed && lag >= starved_lag && lag > 3 * other.lag)
     return Advantage::kProcessor;
   if (other.priority > options.leader_priority) return Advantage::kPriority;

@@ -18,9 +18,9 @@ namespace anchor {
 //
 // A leader's search for a better voter has three states:
 //
-//   Steady ---a voter is better--> Outdone --for kPatience rounds--> a move
-//                                     |                                ^
-//                                     +--distance in doubt--> Measuring
+//   Steady --a voter is better--> Outdone --for kPatience rounds--> a move
+//                                    |                                  ^
+//                                    +---distance in doubt--> Measuring-+
 //
 // Each state returns to Steady when the advantage has gone. The functions that decide return a
 // Move, and only carry_out() starts a transfer.
@@ -28,8 +28,6 @@ class Placement {
  public:
   // For this long, only a wrong state or a stalled disk overrides an operator's transfer.
   static constexpr Duration kOperatorsChoiceLasts = std::chrono::hours(1);
-  // A process is starved if its timers are usually this late.
-  static constexpr Duration kStarvedLag = 15ms;
   // The rests of this server. A machine that stays slow is soon left alone for good.
   static constexpr raft::Rest kRests{.first = std::chrono::minutes(10),
                                      .longest = std::chrono::days(30),

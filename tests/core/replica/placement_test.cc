@@ -119,8 +119,8 @@ TEST(Placement, SlightlyLateLeaderYieldsToPriorityWithoutRest) {
   Server leader = make_pinging_leader();
   ASSERT_EQ(successor_within(leader, 60s, {.second = {.priority = 1}, .step = 23ms}), 2);
   const State& state = leader.raft().state();
-  ASSERT_GT(state.measurements.lag(), Placement::kStarvedLag / 2);
-  ASSERT_LT(state.measurements.lag(), Placement::kStarvedLag);
+  ASSERT_GT(state.measurements.lag(), Measurements::kStarvedLag / 2);
+  ASSERT_LT(state.measurements.lag(), Measurements::kStarvedLag);
   EXPECT_LT(leader.placement().rest().until, leader.now());
 }
 
