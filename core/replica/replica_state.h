@@ -19,7 +19,6 @@
 #include "core/replica/policy/raft_policy.h"
 #include "core/replica/replica_io.h"
 #include "core/replica/requests/unapplied_work.h"
-#include "core/replica/upkeep/log_dates.h"
 
 namespace anchor {
 
@@ -102,7 +101,7 @@ struct ReplicaState {
   }
   // Proposes an encoded command.
   std::expected<raft::LogPosition, raft::ProposalRefused> append(const Bytes& command) {
-    return dates.propose(raft, policy, command, now);
+    return policy.propose_dated(raft, command);
   }
 
   // Replaces the store. Later steps free the old one.
@@ -139,7 +138,6 @@ struct ReplicaState {
   // The newest entry that `store` includes. Invariant: all later entries are in memory.
   raft::Index applied_index;
   UnappliedWork unapplied{options.unapplied_work};
-  LogDates dates;
   PauseGrace pauses;
   MemoryRoom memory_room = MemoryRoom::kAmple;
   SmallestMemory smallest_memory{};

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/kv/commands/command.h"
+
 namespace anchor {
 
 void RaftPolicy::receive(raft::Raft& raft, const raft::Message& message) {
@@ -25,6 +27,22 @@ std::expected<raft::LogPosition, raft::ProposalRefused> RaftPolicy::propose(raft
   if (raft.is_leader() && !raft.paused() && !admission_.admit(raft, command.size()))
     return std::unexpected(raft::ProposalRefused::kOverloaded);
   return raft.propose(std::move(command));
+}
+
+std::expected<raft::LogPosition, raft::ProposalRefused> RaftPolicy::propose_dated(
+    raft::Raft& raft, const Bytes& command) {
+  const auto& clock = wall_clocks_.reading();
+  if (!clock) return propose(raft, command);
+  const Duration unix_time = clock->offset + raft.state().now.time_since_epoch();
+  const auto time_s =
+      static_cast<std::uint32_t>(std::clamp<std::int64_t>(unix_time / 1s, 1, UINT32_MAX));
+  if (time_s == dated_time_s_ && raft.term() == dated_term_) return propose(raft, command);
+  const auto position = propose(raft, kv::with_time(command, time_s));
+  if (position) {
+    dated_term_ = position->term;
+    dated_time_s_ = time_s;
+  }
+  return position;
 }
 
 void RaftPolicy::advance(raft::Raft& raft) {

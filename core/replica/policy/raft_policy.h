@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <expected>
 
 #include "core/raft/raft.h"
@@ -19,6 +20,10 @@ class RaftPolicy {
   void receive(raft::Raft& raft, const raft::Message& message);
   void persisted(raft::Raft& raft, raft::WriteId id);
   std::expected<raft::LogPosition, raft::ProposalRefused> propose(raft::Raft& raft, Bytes command);
+  // The same, but puts the cluster's time into a leader's first command of each second. So every
+  // command was proposed in the second that it or the last dated command before it names.
+  std::expected<raft::LogPosition, raft::ProposalRefused> propose_dated(raft::Raft& raft,
+                                                                        const Bytes& command);
   // Includes Raft::ping_if_due() and Raft::commit().
   void advance(raft::Raft& raft);
 
@@ -40,6 +45,9 @@ class RaftPolicy {
   WallClocks wall_clocks_;
   // The last term in which this server has led.
   raft::Term led_term_;
+  // Of the last dated command. A later leader may have replaced one of an earlier term.
+  raft::Term dated_term_;
+  std::uint32_t dated_time_s_ = 0;
 };
 
 }  // namespace anchor

@@ -1,5 +1,3 @@
-#include "core/replica/upkeep/log_dates.h"
-
 #include <gtest/gtest.h>
 
 #include "tests/core/replica/replicas.h"
