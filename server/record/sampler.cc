@@ -237,7 +237,7 @@ std::uint64_t Sampler::now_ms() const {
 
 std::uint64_t Sampler::unix_ms_at(Instant time) const {
   if (node_ != nullptr) {
-    if (const auto& reading = node_->raft().state().wall_clocks.reading())
+    if (const auto& reading = node_->replica().wall_clocks().reading())
       return figure_us(reading->offset + time.time_since_epoch()) / 1000;
   }
   const auto wall = std::chrono::system_clock::now().time_since_epoch();

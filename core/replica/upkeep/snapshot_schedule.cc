@@ -52,11 +52,11 @@ bool history_is_in_the_way(const ReplicaState& replica) {
   const std::uint64_t data_bytes = replica.store.stored_bytes();
   const std::uint64_t history_bytes = replica.store.snapshot_bytes() - data_bytes;
   if (history_bytes < replica.options.dropped_history_bytes) return false;
-  if (replica.raft.quorum_short_of_memory()) return true;
+  if (replica.policy.admission().quorum_short_of_memory()) return true;
   // Each drop ends the watches that lag, so it must free a share of the memory worth having.
   if (replica.memory_room != MemoryRoom::kAmple && history_bytes >= data_bytes / 16) return true;
   // Dropping less would not be worth a snapshot (SnapshotSchedule::frees_space).
-  return replica.raft.quorum_short_of_disk() && history_bytes >= data_bytes / 4;
+  return replica.policy.admission().quorum_short_of_disk() && history_bytes >= data_bytes / 4;
 }
 
 }  // namespace

@@ -143,8 +143,9 @@ io::HttpResponse render_version() {
 bool out_of_space(const server::Node& node) {
   const std::uint64_t quota = node.settings().quota_bytes;
   const std::uint64_t margin = std::min<std::uint64_t>(quota / 100, kv::kLargeValueBytes);
-  return node.store().size_bytes() + margin >= quota || node.raft().quorum_short_of_disk() ||
-         node.raft().quorum_short_of_memory();
+  return node.store().size_bytes() + margin >= quota ||
+         node.replica().admission().quorum_short_of_disk() ||
+         node.replica().admission().quorum_short_of_memory();
 }
 
 }  // namespace anchor::etcd

@@ -51,6 +51,7 @@ class PeerBookTest : public testing::Test {
     now_ += 10ms;
     raft_.begin_step(now_);
     if (written_) raft_.persisted(*written_);
+    raft_.commit();
     raft_.advance();
     const raft::Output output = raft_.finish_step();
     if (output.persist) written_ = output.persist->id;
