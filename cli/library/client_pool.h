@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "cli/http/client.h"
-#include "cli/library/include/anchor/client.h"
+#include "cli/include/anchor/client.h"
 
 namespace anchor::client {
 

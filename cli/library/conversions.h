@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "cli/http/answer.h"
-#include "cli/library/include/anchor/client.h"
+#include "cli/include/anchor/client.h"
 
 namespace anchor::client {
 

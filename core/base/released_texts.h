@@ -12,13 +12,6 @@ inline bool says_no_such_user(std::string_view message) {
   return message.starts_with("there is no user");
 }
 
-// A server's refusal of a peer's handshake, which is ordinary while a cluster is founded.
-inline constexpr const char* kNotInClusterYet =
-    "the receiver is not in a cluster yet, or is being repaired";
-inline bool says_not_in_cluster_yet(std::string_view refusal) {
-  return refusal.starts_with("the receiver is not in a cluster yet");
-}
-
 inline constexpr const char* kCatchingUp = "catching up";
 
 // These two are for the plain text of /readyz, or for the reasons in it.

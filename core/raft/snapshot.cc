@@ -201,8 +201,7 @@ void keep_log(const State& state, Progress& progress) {
   const Index base = state.log.base().index;
   const bool ample =
       state.log.bytes_between(std::max(progress.match, base), state.log.last().index) <=
-      state.options.log_bytes / 4 + state.options.deferred_bytes +
-          state.snapshots.extra_log_bytes() / 2;
+      state.options.log_bytes / 4 + state.snapshots.extra_log_bytes() / 2;
   if (auto& kept = progress.backlog.kept_log) {
     if (!ample && !kept->sent_snapshot) return kept.reset();
     kept->after = std::max(kept->after, progress.match);

@@ -73,7 +73,6 @@ void FeatureNotes::add_to(raft::PersistBatch& batch, const raft::State& state) {
   }
   const bool raised = stored_.level != note_.level;
   if (std::exchange(stored_, note_) != note_ || batch.rewrites_log) batch.features = note_;
-  if (!kv::level_has(note_.level, kv::Capability::kShortenedLog)) return;
   const raft::SharedConfiguration& members = state.log.configuration();
   if (std::exchange(members_, members) != members || raised) batch.members = members;
   if (raised && state.trust.contradicted()) batch.contradicted = true;

@@ -57,7 +57,7 @@ class FeatureNotes {
  private:
   raft::FeatureNote note_;
   raft::FeatureNote stored_;           // on disk, or in a batch
-  raft::SharedConfiguration members_;  // likewise, with kv::Capability::kShortenedLog
+  raft::SharedConfiguration members_;  // likewise
   std::uint64_t access_version_ = 0;   // kv::Access::version() when it was last noted
 };
 

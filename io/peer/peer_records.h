@@ -25,7 +25,6 @@ struct RecordPart {
     kLast = 2,
     kNoRecord = 3,
     kUnreadable = 4,
-    kOldVersion = 5,
   };
 
   State state = State::kPreparing;

@@ -19,8 +19,6 @@ class HistoryBudget {
 
   // Returns the chosen settings, and a quota and limits of the history where none were chosen.
   std::vector<kv::SettingValue> first_settings() const;
-  // Returns by how many bytes the log may grow further while a large snapshot is deferred.
-  std::uint64_t spare_log_bytes() const { return bytes_ - kv::Settings().history_bytes; }
 
  private:
   std::vector<kv::SettingValue> chosen_;

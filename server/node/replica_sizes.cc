@@ -87,7 +87,6 @@ ReplicaOptions fitting_replica_options(const Options& options, const io::MemoryB
   replica.raft.uncommitted_bytes = memory.queue_bytes(replica.raft.uncommitted_bytes);
   replica.raft.snapshot_window_bytes = memory.queue_bytes(replica.raft.snapshot_window_bytes);
   if (options.snapshot_bytes_given) return replica;
-  replica.raft.deferred_bytes = std::min(history.spare_log_bytes(), sizes.log_bytes / 4);
   replica.long_log_bytes = long_log_bytes(options.dir);
   replica.log_page_bytes = io::lmdb_page_bytes();
   return replica;

@@ -33,7 +33,7 @@ record::Link sampled_link(const Node& node, const raft::ServerId& peer, const No
                     .disconnected = measured.disconnected};
   if (const auto* leading = std::get_if<raft::Leader>(&node.raft().role()))
     link.match_lag = node.raft().log().last().index - leading->followers.at(peer).match;
-  const raft::WallClocks& clocks = node.raft().state().wall_clocks;
+  const WallClocks& clocks = node.replica().wall_clocks();
   const auto clock = clocks.of_others().find(peer);
   if (clocks.reading() && clock != clocks.of_others().end() && clock->second.counts_until) {
     link.clock_ahead_ms = (clock->second.offset - clocks.reading()->offset) / 1ms;
@@ -81,8 +81,8 @@ void add_node_figures(Node& node, Instant began, Instant now, record::Sample& sa
   sample["slowest_step_us"] = figure_us(node.meters().slowest_steps().since(began).took);
   sample["oldest_request_us"] = figure_us(node.requests().oldest_age(now));
   sample["election_timeout_ms"] = io::ceil_ms(state.options.election_timeout);
-  const auto& reading = state.wall_clocks.reading();
-  if (const auto own = state.wall_clocks.own(); own && reading && reading->agreed) {
+  const auto& reading = node.replica().wall_clocks().reading();
+  if (const auto own = node.replica().wall_clocks().own(); own && reading && reading->agreed) {
     sample["clock_ahead_ms"] = figure_us(*own - reading->offset) / 1000;
     sample["clock_behind_ms"] = figure_us(reading->offset - *own) / 1000;
   }

@@ -123,9 +123,7 @@ Result<io::OpenedLogStore> store_joiner(const io::DataDirectory& directory, cons
   auto opened = io::LogStore::create_joiner(
       directory,
       {.cluster_id = joined.cluster_id, .self = joined.self, .boot = {}, .hard_state = {}},
-      *joined.configuration,
-      {joined.access_index == raft::Index() ? 1 : kv::level_of(kv::Capability::kAccessControl),
-       joined.access_index});
+      *joined.configuration, {kv::kLowestLevel, joined.access_index});
   if (!opened) return opened;
   if (auto removed = directory.remove_file(io::kJoiningFile); !removed) {
     return std::unexpected(removed.error());

@@ -1,5 +1,6 @@
 #include "sim/world/first_disks.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -19,7 +20,8 @@ Disk at_first_level(const Setup& setup, Disk disk) {
       kv::encode_command(first_level_command(setup.first_level), Caller::server());
   disk.submit({.id = {},
                .entries = {{raft::Index(2), raft::Term(1), raft::Command{command}}},
-               .features = raft::FeatureNote{setup.first_level, raft::Index()}});
+               .features = raft::FeatureNote{std::max(setup.first_level, kv::kLowestLevel),
+                                             raft::Index()}});
   disk.begin();
   disk.complete();
   return disk;

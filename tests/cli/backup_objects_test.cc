@@ -82,13 +82,11 @@ class BackupObjects : public testing::Test {
     std::ranges::transform(now.snapshots, indexes.begin(), &SnapshotObject::index);
     return indexes;
   }
-  // The layout is that of the state's level, also if the file has a higher one.
   void write_snapshot(std::uint64_t index, const kv::Store& state, std::uint64_t time_ms = 1) {
     const auto members = std::make_shared<const raft::Configuration>(raft::founding_configuration(
         {{raft::ServerId("n1"), raft::Incarnation(), "n1:9001", "n1:8001"}}));
     storage::SnapshotWriter writer(
-        {kCluster, {raft::Index(index), raft::Term(1)}, raft::Index(1), members},
-        storage::raised(state));
+        {kCluster, {raft::Index(index), raft::Term(1)}, raft::Index(1), members}, state);
     std::string bytes;
     while (const auto frame = writer.next()) bytes += frame->text();
     write(cluster_folder(kCluster, layout_at(state.settings().feature_level)) +

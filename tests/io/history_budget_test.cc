@@ -40,7 +40,6 @@ TEST(HistoryBudget, ShrinksWithMemoryDiskAndQuota) {
   }
   const HistoryBudget tiny(256 * kMiB, 0, {});
   EXPECT_EQ(limits_of(settings_of(tiny)), limits_of({}));
-  EXPECT_EQ(tiny.spare_log_bytes(), 0U);
 }
 
 TEST(HistoryBudget, QuotaFollowsFromMemoryUnlessChosen) {

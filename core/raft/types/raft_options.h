@@ -45,9 +45,6 @@ struct Options {
   // limit. The leader retains the entries that any responsive follower lacks, while they are within
   // a quarter of the limit.
   std::uint64_t log_bytes = 512 << 20;
-  // Maximum bytes of entries by which a large snapshot is deferred; at most log_bytes / 4. They are
-  // added to the quarter within which the leader retains entries.
-  std::uint64_t deferred_bytes = 0;
   // Bytes of durable entries that stay in memory although they are applied. The disk must be able
   // to read every entry that is followed by this many durable bytes.
   std::uint64_t tail_bytes = UINT64_MAX;
