@@ -7,7 +7,7 @@ anchor_find_library(PUGIXML pugixml)
 anchor_find_library(EXPOSER prometheus-cpp-pull)
 anchor_find_plain_library(unistring unistr.h)
 
-add_subdirectory(report)
+add_subdirectory(incidents)
 
 # A library with everything except main(), which the program and its tests link.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)

@@ -4,7 +4,7 @@
 #include "server/node/backup_table.h"
 
 #include "core/base/assert.h"
-#include "io/monitor/backup_age.h"
+#include "io/diagnosis/health/backup_age.h"
 
 namespace anchor::server {
 namespace {

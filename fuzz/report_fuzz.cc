@@ -3,13 +3,13 @@
 
 #include <sstream>
 
-#include "cli/report/bug_report_file.h"
-#include "cli/report/incident_page.h"
+#include "cli/incidents/bug_report_file.h"
+#include "cli/incidents/incident_page.h"
 #include "core/base/assert.h"
-#include "io/incidents/incident.h"
-#include "io/incidents/symptoms.h"
-#include "io/record/record_blocks.h"
-#include "io/record/record_reader.h"
+#include "io/diagnosis/incidents/incident.h"
+#include "io/diagnosis/incidents/symptoms.h"
+#include "io/diagnosis/record/record_blocks.h"
+#include "io/diagnosis/record/record_reader.h"
 
 namespace anchor {
 namespace {

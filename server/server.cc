@@ -8,8 +8,8 @@
 
 #include "core/base/program_version.h"
 #include "core/raft/waits.h"
+#include "io/diagnosis/record/record_files.h"
 #include "io/net/host_port.h"
-#include "io/record/record_files.h"
 #include "server/access/root_token.h"
 #include "server/access/tls_warnings.h"
 #include "server/discovery/lone_server.h"

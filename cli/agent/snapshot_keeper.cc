@@ -11,7 +11,7 @@
 #include "core/base/text.h"
 #include "core/codec/frame.h"
 #include "core/storage/snapshot_codec.h"
-#include "io/monitor/format.h"
+#include "io/text/human_text.h"
 
 namespace anchor::cli::backup {
 namespace {

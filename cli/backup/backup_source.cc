@@ -12,8 +12,8 @@
 #include "cli/http/cluster_probe.h"
 #include "core/base/text.h"
 #include "core/raft/types/successor.h"
-#include "io/monitor/format.h"
 #include "io/system/wall_clock.h"
+#include "io/text/human_text.h"
 
 namespace anchor::cli::backup {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "cli/formats/key_files.h"
 #include "core/base/text.h"
-#include "io/monitor/format.h"
+#include "io/text/human_text.h"
 
 namespace anchor::cli::config {
 namespace {

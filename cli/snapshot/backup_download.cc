@@ -12,7 +12,7 @@
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
 #include "core/base/text.h"
-#include "io/monitor/format.h"
+#include "io/text/human_text.h"
 
 namespace anchor::cli {
 namespace {

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "io/monitor/answers.h"
+#include "io/diagnosis/health/status.h"
 
 namespace anchor::cli::top {
 

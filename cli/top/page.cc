@@ -7,8 +7,8 @@
 #include "cli/command/output.h"
 #include "cli/top/panels.h"
 #include "core/base/text.h"
-#include "io/monitor/diagnosis.h"
-#include "io/monitor/format.h"
+#include "io/diagnosis/health/verdict.h"
+#include "io/text/human_text.h"
 
 namespace anchor::cli::top {
 namespace {

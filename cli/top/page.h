@@ -5,7 +5,7 @@
 
 #include "cli/top/screen_frame.h"
 #include "cli/top/top_model.h"
-#include "io/monitor/diagnosis.h"
+#include "io/diagnosis/health/verdict.h"
 
 namespace anchor::cli::top {
 

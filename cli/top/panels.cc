@@ -8,7 +8,7 @@
 #include "cli/command/output.h"
 #include "cli/top/page.h"
 #include "core/base/text.h"
-#include "io/monitor/format.h"
+#include "io/text/human_text.h"
 
 namespace anchor::cli::top {
 namespace {

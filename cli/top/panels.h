@@ -5,8 +5,8 @@
 
 #include "cli/top/screen_frame.h"
 #include "cli/top/top_model.h"
-#include "io/monitor/diagnosis.h"
-#include "io/monitor/display.h"
+#include "io/diagnosis/health/display.h"
+#include "io/diagnosis/health/verdict.h"
 
 namespace anchor::cli::top {
 

@@ -8,8 +8,8 @@
 #include "cli/http/answer.h"
 #include "cli/top/layout.h"
 #include "core/base/text.h"
-#include "io/monitor/answers.h"
-#include "io/monitor/format.h"
+#include "io/diagnosis/health/status.h"
+#include "io/text/human_text.h"
 
 namespace anchor::cli::top {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/base/text.h"
-#include "io/monitor/diagnosis.h"
+#include "io/diagnosis/health/verdict.h"
 
 namespace anchor::cli::top {
 namespace {

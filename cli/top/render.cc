@@ -15,8 +15,8 @@
 #include "cli/top/screen_frame.h"
 #include "cli/top/top_model.h"
 #include "core/base/text.h"
-#include "io/monitor/diagnosis.h"
-#include "io/monitor/format.h"
+#include "io/diagnosis/health/verdict.h"
+#include "io/text/human_text.h"
 
 namespace anchor::cli::top {
 namespace {

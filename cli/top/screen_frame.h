@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "io/monitor/format.h"
+#include "io/text/human_text.h"
 
 namespace anchor::cli::top {
 

@@ -9,8 +9,8 @@
 #include "cli/top/browser.h"
 #include "cli/top/screen_frame.h"
 #include "core/base/time.h"
-#include "io/monitor/client_load.h"
-#include "io/monitor/known_cluster.h"
+#include "io/diagnosis/health/client_load.h"
+#include "io/diagnosis/health/known_cluster.h"
 
 namespace anchor::cli::top {
 

@@ -7,7 +7,7 @@
 #include "cli/command/output.h"
 #include "cli/undo/line_diff.h"
 #include "core/base/text.h"
-#include "io/monitor/format.h"
+#include "io/text/human_text.h"
 
 namespace anchor::cli::undo {
 namespace {

@@ -16,8 +16,8 @@
 #include "cli/snapshot/new_cluster.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
-#include "io/monitor/format.h"
 #include "io/system/wall_clock.h"
+#include "io/text/human_text.h"
 
 namespace anchor::cli {
 namespace {

@@ -10,10 +10,10 @@
 #include "cli/process/signal_queue.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
-#include "io/monitor/format.h"
 #include "io/net/host_port.h"
 #include "io/net/server_name.h"
 #include "io/storage/file.h"
+#include "io/text/human_text.h"
 #include "io/tls/certificates.h"
 #include "io/tls/tls_engine.h"
 

@@ -13,9 +13,9 @@
 #include "cli/verbs/incomplete_results.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
-#include "io/monitor/backup_age.h"
-#include "io/monitor/diagnosis.h"
-#include "io/monitor/quota_advice.h"
+#include "io/diagnosis/health/backup_age.h"
+#include "io/diagnosis/health/quota_advice.h"
+#include "io/diagnosis/health/verdict.h"
 
 namespace anchor::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include "cli/http/answer.h"
 #include "cli/http/endpoint.h"
 #include "core/base/released_texts.h"
-#include "io/monitor/answers.h"
+#include "io/diagnosis/health/status.h"
 #include "io/net/host_port.h"
 
 namespace anchor::cli {

@@ -11,7 +11,7 @@
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "core/kv/types/capabilities.h"
-#include "io/monitor/format.h"
+#include "io/text/human_text.h"
 
 namespace anchor::cli {
 namespace {

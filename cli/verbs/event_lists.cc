@@ -8,7 +8,7 @@
 #include "cli/http/answer.h"
 #include "cli/http/http_exchange.h"
 #include "cli/http/verdict.h"
-#include "io/monitor/format.h"
+#include "io/text/human_text.h"
 
 namespace anchor::cli {
 namespace {

@@ -8,9 +8,9 @@
 #include "cli/verbs/incomplete_results.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
+#include "io/diagnosis/health/client_load.h"
 #include "io/http/usage_json.h"
-#include "io/monitor/client_load.h"
-#include "io/monitor/format.h"
+#include "io/text/human_text.h"
 
 // Who loads the cluster, and what fills it.
 namespace anchor::cli {

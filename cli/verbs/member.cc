@@ -12,7 +12,7 @@
 #include "cli/verbs/incomplete_results.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/released_texts.h"
-#include "io/monitor/answers.h"
+#include "io/diagnosis/health/status.h"
 #include "io/net/host_port.h"
 
 namespace anchor::cli {

@@ -7,13 +7,13 @@
 
 #include "cli/command/allowance.h"
 #include "cli/files/sink.h"
-#include "cli/report/bug_report_file.h"
-#include "cli/report/evidence_sources.h"
-#include "cli/report/incident_page.h"
-#include "cli/report/report_text.h"
+#include "cli/incidents/bug_report_file.h"
+#include "cli/incidents/evidence_sources.h"
+#include "cli/incidents/incident_page.h"
+#include "cli/incidents/incident_text.h"
 #include "cli/verbs/cluster_view.h"
 #include "cli/verbs/verbs.h"
-#include "io/monitor/format.h"
+#include "io/text/human_text.h"
 
 namespace anchor::cli {
 namespace {

@@ -2,7 +2,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "cli/top/report.h"
+#include "cli/top/print_once.h"
 #include "cli/top/screen.h"
 #include "cli/top/terminal.h"
 #include "cli/verbs/incomplete_results.h"

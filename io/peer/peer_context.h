@@ -17,7 +17,7 @@
 #include "core/raft/upkeep/member_records.h"
 #include "core/repair/repair_messages.h"
 #include "io/loop/uv_support.h"
-#include "io/monitor/recent_peaks.h"
+#include "io/meters/recent_peaks.h"
 #include "io/net/name_cache.h"
 #include "io/peer/kj_event_port.h"
 #include "io/peer/peer_records.h"

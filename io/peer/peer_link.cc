@@ -8,7 +8,7 @@
 #include "core/codec/format_versions.h"
 #include "core/raft/types/overtaking.h"
 #include "core/wire/flat_message.h"
-#include "io/monitor/recent_peaks.h"
+#include "io/meters/recent_peaks.h"
 #include "io/peer/peer_reception.h"
 #include "io/peer/peer_wire.h"
 

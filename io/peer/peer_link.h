@@ -12,7 +12,7 @@
 #include "core/base/bytes.h"
 #include "core/base/time.h"
 #include "core/raft/types/raft_types.h"
-#include "io/monitor/duration_histogram.h"
+#include "io/meters/duration_histogram.h"
 #include "io/peer/kj_event_port.h"
 #include "io/peer/peer_context.h"
 

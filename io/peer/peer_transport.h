@@ -16,7 +16,7 @@
 #include "core/base/time.h"
 #include "core/raft/types/message.h"
 #include "io/loop/uv_support.h"
-#include "io/monitor/duration_histogram.h"
+#include "io/meters/duration_histogram.h"
 #include "io/net/tcp_listener.h"
 #include "io/peer/kj_event_port.h"
 #include "io/peer/peer_context.h"

@@ -15,10 +15,10 @@
 
 #include "core/base/result.h"
 #include "core/raft/types/step.h"
-#include "io/monitor/duration_histogram.h"
-#include "io/monitor/recent_durations.h"
-#include "io/monitor/recent_peaks.h"
-#include "io/monitor/troubles.h"
+#include "io/diagnosis/health/troubles.h"
+#include "io/meters/duration_histogram.h"
+#include "io/meters/recent_durations.h"
+#include "io/meters/recent_peaks.h"
 
 namespace anchor::io {
 

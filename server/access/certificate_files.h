@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "io/monitor/answers.h"
+#include "io/diagnosis/health/status.h"
 #include "io/tls/tls_engine.h"
 #include "server/access/etcd_tls_rules.h"
 #include "server/access/tls_contexts.h"

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "io/monitor/answers.h"
+#include "io/diagnosis/health/status.h"
 #include "server/node/node.h"
 #include "server/options/options.h"
 #include "server/process/server_log.h"

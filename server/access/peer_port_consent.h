@@ -7,7 +7,7 @@
 #include "core/base/caller.h"
 #include "core/base/time.h"
 #include "core/start/peer_port.h"
-#include "io/monitor/answers.h"
+#include "io/diagnosis/health/status.h"
 #include "io/storage/data_directory.h"
 #include "server/node/node.h"
 #include "server/node/node_status.h"

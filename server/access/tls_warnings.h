@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "io/monitor/answers.h"
+#include "io/diagnosis/health/status.h"
 #include "io/peer/peer_transport.h"
 #include "server/options/options.h"
 

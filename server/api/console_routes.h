@@ -7,8 +7,8 @@
 #include <optional>
 #include <string>
 
-#include "io/monitor/diagnosis.h"
-#include "io/monitor/display.h"
+#include "io/diagnosis/health/display.h"
+#include "io/diagnosis/health/verdict.h"
 #include "io/text/json_fields.h"
 #include "server/requests/api_errors.h"
 #include "server/requests/request_parts.h"

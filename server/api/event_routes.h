@@ -6,10 +6,10 @@
 #include <optional>
 
 #include "io/http/http_message.h"
+#include "server/diagnosis/queries/event_feed.h"
 #include "server/process/server_log.h"
 #include "server/requests/api_errors.h"
 #include "server/requests/request_parts.h"
-#include "server/streams/event_feed.h"
 
 namespace anchor::server {
 

@@ -6,7 +6,7 @@
 
 #include "core/kv/keys/usage.h"
 #include "core/kv/users/access.h"
-#include "io/monitor/client_load.h"
+#include "io/diagnosis/health/client_load.h"
 #include "server/requests/api_errors.h"
 #include "server/requests/request_parts.h"
 

@@ -3,8 +3,8 @@
 #include <expected>
 #include <string>
 
+#include "server/diagnosis/queries/record_reads.h"
 #include "server/requests/request_parts.h"
-#include "server/streams/record_reads.h"
 
 namespace anchor::server {
 

@@ -6,8 +6,8 @@
 #include <variant>
 
 #include "core/base/program_version.h"
+#include "io/diagnosis/health/quota_advice.h"
 #include "io/loop/loop_handles.h"
-#include "io/monitor/quota_advice.h"
 #include "server/node/node_delays.h"
 #include "server/node/node_metrics.h"
 #include "server/process/system.h"

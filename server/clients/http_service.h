@@ -13,16 +13,16 @@
 #include "server/access/etcd_rule_warnings.h"
 #include "server/api/event_routes.h"
 #include "server/clients/client_port.h"
-#include "server/clients/cluster_monitor.h"
 #include "server/clients/etcd_series.h"
 #include "server/clients/replica_calls.h"
 #include "server/clients/slow_request_log.h"
+#include "server/diagnosis/polling/cluster_monitor.h"
+#include "server/diagnosis/queries/cluster_history.h"
+#include "server/diagnosis/queries/stored_record.h"
 #include "server/etcd/service/etcd_service.h"
 #include "server/node/node.h"
 #include "server/process/server_log.h"
 #include "server/routes/routes.h"
-#include "server/streams/cluster_history.h"
-#include "server/streams/stored_record.h"
 
 namespace anchor::server {
 

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "io/monitor/answers.h"
+#include "io/diagnosis/health/status.h"
 
 namespace anchor::server {
 

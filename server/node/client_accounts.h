@@ -8,7 +8,7 @@
 #include <unordered_map>
 
 #include "core/base/time.h"
-#include "io/monitor/client_load.h"
+#include "io/diagnosis/health/client_load.h"
 #include "server/node/key_folder.h"
 
 namespace anchor::server {

@@ -5,7 +5,7 @@
 
 #include "core/base/crc32c.h"
 #include "core/base/text.h"
-#include "io/monitor/known_cluster.h"
+#include "io/diagnosis/health/known_cluster.h"
 #include "server/process/system.h"
 
 namespace anchor::server {

@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "io/monitor/format.h"
+#include "io/text/human_text.h"
 
 namespace anchor::server {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "io/monitor/format.h"
-#include "io/monitor/troubles.h"
+#include "io/diagnosis/health/troubles.h"
+#include "io/text/human_text.h"
 #include "server/process/system.h"
 
 namespace anchor::server {

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "core/replica/replica.h"
-#include "io/monitor/answers.h"
+#include "io/diagnosis/health/status.h"
 #include "server/process/server_log.h"
 
 namespace anchor::server {

@@ -8,9 +8,9 @@
 #include <string>
 
 #include "core/replica/replica.h"
+#include "io/diagnosis/health/status.h"
 #include "io/loop/loop_handles.h"
 #include "io/loop/work_lane.h"
-#include "io/monitor/answers.h"
 #include "io/storage/file_keeper.h"
 #include "server/process/server_log.h"
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "io/monitor/answers.h"
-#include "io/monitor/diagnosis.h"
-#include "io/monitor/quota_advice.h"
+#include "io/diagnosis/health/quota_advice.h"
+#include "io/diagnosis/health/status.h"
+#include "io/diagnosis/health/verdict.h"
 
 namespace anchor::server {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "io/monitor/answers.h"
+#include "io/diagnosis/health/status.h"
 
 namespace anchor::server {
 

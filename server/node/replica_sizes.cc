@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "io/record/record_files.h"
+#include "io/diagnosis/record/record_files.h"
 #include "io/storage/history_budget.h"
 #include "io/storage/lmdb.h"
 #include "io/storage/log_store.h"

@@ -9,9 +9,9 @@
 #include "core/base/time.h"
 #include "core/raft/raft.h"
 #include "core/replica/replica.h"
-#include "io/monitor/duration_histogram.h"
-#include "io/monitor/recent_durations.h"
-#include "io/monitor/recent_peaks.h"
+#include "io/meters/duration_histogram.h"
+#include "io/meters/recent_durations.h"
+#include "io/meters/recent_peaks.h"
 
 namespace anchor::server {
 

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "io/diagnosis/record/record_writer.h"
 #include "io/net/host_port.h"
 #include "io/net/server_name.h"
-#include "io/record/record_writer.h"
 #include "io/storage/file.h"
 #include "server/options/origin_list.h"
 #include "server/options/usable_cores.h"

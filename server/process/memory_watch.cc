@@ -10,8 +10,8 @@
 #include <sstream>
 #include <utility>
 
-#include "io/monitor/format.h"
 #include "io/system/control_groups.h"
+#include "io/text/human_text.h"
 
 #ifdef ANCHOR_JEMALLOC
 #include <jemalloc/jemalloc.h>

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "io/monitor/duration_histogram.h"
+#include "io/meters/duration_histogram.h"
 
 namespace anchor::server {
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "io/loop/loop_handles.h"
-#include "io/monitor/duration_histogram.h"
+#include "io/meters/duration_histogram.h"
 #include "server/process/system.h"
 
 namespace anchor::server {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "core/raft/inspect/no_leader.h"
-#include "io/monitor/answers.h"
+#include "io/diagnosis/health/status.h"
 #include "server/options/options.h"
 
 namespace anchor::server {

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "io/monitor/duration_histogram.h"
-#include "io/monitor/period_durations.h"
-#include "io/monitor/recent_durations.h"
+#include "io/meters/duration_histogram.h"
+#include "io/meters/period_durations.h"
+#include "io/meters/recent_durations.h"
 #include "server/process/metrics.h"
 #include "server/routes/routes.h"
 

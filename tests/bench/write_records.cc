@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <iostream>
 
-#include "io/record/record_writer.h"
+#include "io/diagnosis/record/record_writer.h"
 #include "tests/io/busy_record.h"
 
 int main(int argc, char** argv) {

@@ -8,7 +8,7 @@
 #include "cli/http/client.h"
 #include "core/base/program_version.h"
 #include "core/base/text.h"
-#include "io/monitor/format.h"
+#include "io/text/human_text.h"
 #include "tests/cli/run_cli.h"
 
 namespace anchor::cli::output_test {

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "cli/files/unpacked_input.h"
-#include "cli/report/allowed_fields.h"
-#include "cli/report/bug_report_file.h"
-#include "cli/report/report_text.h"
+#include "cli/incidents/bug_report_fields.h"
+#include "cli/incidents/bug_report_file.h"
+#include "cli/incidents/incident_text.h"
 #include "tests/cli/fake_node.h"
 #include "tests/cli/run_cli.h"
 #include "tests/paths.h"

@@ -1,9 +1,9 @@
-#include "io/monitor/known_cluster.h"
+#include "io/diagnosis/health/known_cluster.h"
 
 #include <gtest/gtest.h>
 
-#include "io/monitor/diagnosis.h"
-#include "io/monitor/display.h"
+#include "io/diagnosis/health/display.h"
+#include "io/diagnosis/health/verdict.h"
 #include "tests/cli/top_cluster_sample.h"
 
 namespace anchor::cli::top::top_cluster_test {

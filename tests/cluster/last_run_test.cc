@@ -4,8 +4,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "io/record/record_files.h"
-#include "io/record/record_reader.h"
+#include "io/diagnosis/record/record_files.h"
+#include "io/diagnosis/record/record_reader.h"
 #include "tests/cluster/harness/test_cluster.h"
 
 namespace anchor::cluster::last_run_test {

@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "io/record/record_reader.h"
+#include "io/diagnosis/record/record_reader.h"
 #include "tests/cluster/harness/test_cluster.h"
 #include "tests/cluster/harness/test_users.h"
 

@@ -4,7 +4,7 @@
 #include <random>
 #include <string>
 
-#include "io/record/record.h"
+#include "io/diagnosis/record/record.h"
 
 namespace anchor::record {
 

@@ -1,4 +1,4 @@
-#include "io/monitor/duration_histogram.h"
+#include "io/meters/duration_histogram.h"
 
 #include <gtest/gtest.h>
 

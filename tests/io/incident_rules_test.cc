@@ -2,7 +2,7 @@
 
 #include <random>
 
-#include "io/incidents/incident.h"
+#include "io/diagnosis/incidents/incident.h"
 #include "tests/io/staged_records.h"
 
 namespace anchor::incidents::incident_rules_test {

@@ -1,4 +1,4 @@
-#include "io/monitor/recent_durations.h"
+#include "io/meters/recent_durations.h"
 
 #include <gtest/gtest.h>
 

@@ -3,10 +3,10 @@
 #include <filesystem>
 #include <fstream>
 
-#include "io/record/record_blocks.h"
-#include "io/record/record_files.h"
-#include "io/record/record_reader.h"
-#include "io/record/record_writer.h"
+#include "io/diagnosis/record/record_blocks.h"
+#include "io/diagnosis/record/record_files.h"
+#include "io/diagnosis/record/record_reader.h"
+#include "io/diagnosis/record/record_writer.h"
 #include "io/system/last_word.h"
 #include "tests/io/busy_record.h"
 #include "tests/io/temporary_directory.h"

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "io/incidents/symptoms.h"
-#include "io/record/record.h"
+#include "io/diagnosis/incidents/symptoms.h"
+#include "io/diagnosis/record/record.h"
 
 namespace anchor::incidents {
 

@@ -2,13 +2,13 @@
 
 #include <mutex>
 
-#include "io/incidents/incident.h"
-#include "io/monitor/period_durations.h"
-#include "io/monitor/recent_peaks.h"
-#include "io/record/record_reader.h"
+#include "io/diagnosis/incidents/incident.h"
+#include "io/diagnosis/record/record_reader.h"
+#include "io/meters/period_durations.h"
+#include "io/meters/recent_peaks.h"
+#include "server/diagnosis/recorder/cause_log.h"
+#include "server/diagnosis/recorder/recorder_thread.h"
 #include "server/process/standstills.h"
-#include "server/record/cause_log.h"
-#include "server/record/record_thread.h"
 #include "tests/io/staged_records.h"
 #include "tests/io/temporary_directory.h"
 

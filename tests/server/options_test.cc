@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/base/program_version.h"
-#include "io/record/option_privacy.h"
+#include "io/diagnosis/record/option_privacy.h"
 #include "io/storage/lmdb.h"
 #include "server/options/help.h"
 #include "server/options/option_table.h"

@@ -6,12 +6,12 @@
 #include <mutex>
 #include <random>
 
+#include "io/diagnosis/record/record_blocks.h"
+#include "io/diagnosis/record/record_files.h"
+#include "io/diagnosis/record/record_reader.h"
 #include "io/loop/loop_handles.h"
-#include "io/record/record_blocks.h"
-#include "io/record/record_files.h"
-#include "io/record/record_reader.h"
-#include "server/streams/cluster_history.h"
-#include "server/streams/stored_record.h"
+#include "server/diagnosis/queries/cluster_history.h"
+#include "server/diagnosis/queries/stored_record.h"
 #include "tests/io/temporary_directory.h"
 #include "tests/server/routes_fixture.h"
 
