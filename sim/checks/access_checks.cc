@@ -38,6 +38,11 @@ bool shows_verdict(const Outcome& outcome) {
          !std::holds_alternative<OutcomeUnknown>(outcome);
 }
 
+bool has_command_of_client(const raft::Entry& entry) {
+  const auto* command = std::get_if<raft::Command>(&entry.payload);
+  return command != nullptr && !kv::decode_command(command->payload).value().caller.is_server();
+}
+
 // Returns the feature level that the entry sets; zero if it sets none.
 std::uint64_t level_set_by(const raft::Entry& entry) {
   const auto* bytes = std::get_if<raft::Command>(&entry.payload);
@@ -227,6 +232,8 @@ void AccessChecks::check_level(Process& process, const Replica& replica,
   if (!output.persist) return;
   const raft::Raft& raft = replica.raft();
   for (const raft::Entry& entry : output.persist->entries) {
+    if (current < kv::kLowestLevel && raft.is_leader() && entry.term == raft.term())
+      check(!has_command_of_client(entry), "raised-before-writes", raft.state().self.id.name());
     const std::uint64_t level = level_set_by(entry);
     if (level <= current) continue;
     check(process.note.level >= level, "features-noted", raft.state().self.id.name());

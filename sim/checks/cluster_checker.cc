@@ -318,12 +318,9 @@ void ClusterChecker::add_commit(std::size_t node, const raft::Raft& raft, raft::
   CommittedEntry committed{
       .term = entry.term, .commit_term = raft.term(), .chain = chain, .at = now_};
   const auto* command = std::get_if<raft::Command>(&entry.payload);
-  const std::uint64_t level = model_.settings().feature_level;
   committed.expected = model_.apply(command == nullptr ? nullptr : &command->payload, entry.term);
   if (command != nullptr) {
     const auto decoded = kv::decode_command(command->payload);
-    check(level >= kv::kLowestLevel || (decoded && decoded->caller.is_server()),
-          "raised-before-writes", "index " + std::to_string(index.value()));
     if (decoded && !std::holds_alternative<kv::Denied>(committed.expected)) {
       sessions_.committed(*decoded, committed.expected, now_);
       leases_.committed(*decoded, committed.expected, model_, index, now_);

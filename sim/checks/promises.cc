@@ -211,7 +211,7 @@ constexpr auto kPromises = std::to_array<Promise>({
      "Users and roles are those that the log produces, and are part of the digest.", "2.1"},
     {"level-reported", "The feature level rose before all servers knew it",
      "The feature level rises only when every member knows the new one.", ""},
-    {"raised-before-writes", "A client's command was committed below the lowest feature level",
+    {"raised-before-writes", "A leader accepted a client's command below the lowest feature level",
      "A leader raises the feature level of old data before it accepts writes.", ""},
     {"features-noted rights-survive-restart", "A server could use outdated permissions or features",
      "A restarted server never serves with older permissions or features than before.", ""},

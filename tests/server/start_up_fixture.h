@@ -30,6 +30,12 @@ class StartUpTest : public testing::Test {
 
   io::DataDirectory directory() const { return *io::DataDirectory::open(options_.dir); }
   void become_member() const { ASSERT_TRUE(store_founder(directory(), "n1", kProposal)); }
+  // No other member can repair this one's damage.
+  void become_only_member() const {
+    const FoundingProposal alone{.cluster_id = kProposal.cluster_id,
+                                 .founders = {kProposal.founders.at(1)}};
+    ASSERT_TRUE(store_founder(directory(), "n1", alone));
+  }
   std::string path_of(const std::string& name) const { return options_.dir + "/" + name; }
 
   // Returns the exit code and the message of a refused start, such as "11 anchor: ...".

@@ -144,7 +144,7 @@ TEST_F(StartUpTest, MemberResumesWithNewAddress) {
 }
 
 TEST_F(StartUpTest, DamagedLogIsStorageErrorThatNamesFile) {
-  become_member();
+  become_only_member();
   std::fstream file(path_of("raft.db"), std::ios::in | std::ios::out | std::ios::binary);
   file.seekp(4096);
   file << std::string(4096, 'x');
@@ -153,7 +153,7 @@ TEST_F(StartUpTest, DamagedLogIsStorageErrorThatNamesFile) {
 }
 
 TEST_F(StartUpTest, LostLogIsStorageErrorInsteadOfNewCluster) {
-  become_member();
+  become_only_member();
   std::filesystem::remove(path_of("raft.db"));
   EXPECT_TRUE(refusal().starts_with("10 anchor: ")) << refusal();
 }
@@ -189,7 +189,7 @@ TEST_F(StartUpTest, CheckFindsRefusalOfStartAndNeitherChangesAFile) {
   };
   options_.http_listen = options_.listen;
   options_.port = 0;
-  become_member();
+  become_only_member();
   std::ofstream(path_of("snapshots/" + storage::unfinished_snapshot_name(start::kCopyStart)))
       .put('x');
   for (const auto& [path, time] : times()) std::filesystem::last_write_time(path, time - 100s);

@@ -88,7 +88,9 @@ TEST_F(PromiseTest, IsNotBrokenByVoteInOldTerm) {
 class LeaseTest : public ClockChecksTest {
  protected:
   LeaseTest() {
-    Replica replica({}, recovered(2, founded(1)));
+    kv::Store store;
+    store.raise_to_lowest_level();
+    Replica replica({}, recovered(2, founded(1)), store);
     for (Output output = replica.step(Instant(), {}); output.persist;) {
       const Input done = Persisted{output.persist->id};
       output = replica.step(Instant(), {&done, 1});

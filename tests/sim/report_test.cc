@@ -37,7 +37,7 @@ TEST(Explanation, TellsWhoLedWhatWasCutAndWhatBrokeWhichPromise) {
   for (const char* part : {"A new leader could be elected", "the check 'promise-broken' found",
                            "dissertation, section 6.4.1", "n1 led in term 2", "n1 cut from n2, n3",
                            "It happened when n2 took a step", "n1: put k old -> ok at revision 2",
-                           "log: 1 of term 1, 2-3 of term 2"}) {
+                           "log: 1-2 of term 1, 3-4 of term 2"}) {
     EXPECT_TRUE(text.contains(part)) << part << " in: " << text;
   }
 }

@@ -164,9 +164,9 @@ TEST(TraceNotes, SpareLinesThatWork) {
         "txn then (put a v previous) then (put b v previous)", "get k stale max-age 1s",
         "put k v if-present;expect answer failed", "pause n2;resume n2", "isolate n2;heal",
         "drop heartbeat count 2", "crash n2 on write;put k v", "crash n2 on written;put k v",
-        "configure n2 level 3;crash n2 for 0s", "slow-disk n2 1s;put k v", "room n2 short-of-disk",
-        "rot n2 hard-state for 1ms", "rot n2 record running;wait 2s", "reset n1 to n2;connect n2",
-        "watch a;watch b watcher 1", "remove n3;wipe n3;add n3"})
+        "configure n2 priority 3;crash n2 for 0s", "slow-disk n2 1s;put k v",
+        "room n2 short-of-disk", "rot n2 hard-state for 1ms", "rot n2 record running;wait 2s",
+        "reset n1 to n2;connect n2", "watch a;watch b watcher 1", "remove n3;wipe n3;add n3"})
     EXPECT_EQ(notes_of(under_leader(steps)), "") << steps;
 }
 

@@ -28,7 +28,7 @@ TEST(LowestLevel, LeaderRaisesWithoutCompressionWhileMinorityIsDown) {
 TEST(LowestLevel, WriteWaitsForTheRaise) {
   Servers servers = with_old_data(1);
   const RequestId id = servers[1].write("a");
-  servers.elect(1);
+  servers.settle();
   EXPECT_NE(servers[1].answer<WriteApplied>(id), nullptr);
   const raft::Log& log = servers[1].replica().raft().log();
   const auto& first = std::get<raft::Command>(log.at(raft::Index(3)).payload);

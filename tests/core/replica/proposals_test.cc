@@ -41,7 +41,7 @@ TEST(FirstSettings, AreIgnoredOnJoiningServer) {
   Server joiner(1, members, seeding(5000));
   joiner.complete_writes();
   ASSERT_TRUE(joiner.leads());
-  EXPECT_EQ(joiner.store().settings(), kv::Settings());
+  EXPECT_EQ(joiner.store().settings(), empty_store().settings());
 }
 
 }  // namespace

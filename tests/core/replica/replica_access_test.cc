@@ -203,7 +203,7 @@ TEST_F(ReplicaAccess, NoteFollowsOnlyChangesOfRights) {
   ask(1, kAnna, put("a"));
   EXPECT_EQ(servers_[2].stored_features(), note);
   ask(1, kAdmin, kv::ChangeAccess{kv::SwitchAccess{false}});
-  EXPECT_EQ(servers_[2].stored_features(), (raft::FeatureNote{2, {}}));
+  EXPECT_EQ(servers_[2].stored_features(), (raft::FeatureNote{kv::kLowestLevel, {}}));
 }
 
 TEST(WatchRights, WatchEndsWhenItsCallerMayNotReadAllKeys) {

@@ -63,7 +63,7 @@ TEST_F(ReplicaMemory, QuorumWithoutRoomAcceptsOnlyDeletes) {
 TEST_F(ReplicaMemory, HistoryGoesBeforeWritesAreRefused) {
   set_room(1, MemoryRoom::kTight);
   EXPECT_EQ(servers_[2].store().history().size(), 0U);
-  EXPECT_EQ(servers_[2].store().settings(), kv::Settings());
+  EXPECT_EQ(servers_[2].store().settings(), empty_store().settings());
   EXPECT_TRUE(servers_[1].answer<WriteApplied>(put_at(1)));
 }
 

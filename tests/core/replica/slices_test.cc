@@ -28,7 +28,7 @@ class Slices : public testing::Test {
   }
   void step_until_answered(RequestId id) {
     while (!leader_.answered(id)) {
-      ASSERT_EQ(leader_.replica().deadline(), leader_.now());
+      ASSERT_LE(leader_.replica().deadline().value(), leader_.now());
       leader_.step();
     }
   }

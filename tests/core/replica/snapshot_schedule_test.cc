@@ -187,7 +187,7 @@ class HistoryRoom : public testing::Test {
 
   static Replica::Options options() {
     Replica::Options options;
-    options.dropped_history_bytes = 4000;
+    options.dropped_history_bytes = 3000;
     return options;
   }
 
@@ -224,8 +224,6 @@ TEST_F(HistoryRoom, IsFreedWhenNoQuorumHasDiskSpace) {
 }
 
 TEST_F(HistoryDrop, TakesOneEntryThatChangesNoSetting) {
-  // At this level, only replaced values count as history.
-  write(kv::Delete{"a", kv::Always{}});
   const raft::Index before = servers_[1].replica().applied_index();
   fill_disks_of(2, 3);
   EXPECT_EQ(changes(3), 0U);
