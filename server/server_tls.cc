@@ -59,7 +59,7 @@ void ServerTls::reload(bool requested) {
 
 Result<void> ServerTls::set_accepts_hosts(bool accepts) {
   if (accepts == certificates_.accepts_hosts()) return {};
-  if (auto fits = certificates_.set_accepts_hosts(accepts); !fits) return fits;
+  TRY(certificates_.set_accepts_hosts(accepts));
   use_certificates();
   return {};
 }

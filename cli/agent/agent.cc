@@ -57,12 +57,11 @@ class Agent {
     // The first answers take a moment.
     for (Duration pause = 10ms; pause_for(std::min(pause, period_), stop_); pause *= 2) {
       pause = std::min(pause, period_);
-      const auto position = choice_.choose(watch_.sightings());
-      if (!position) return std::unexpected(position.error());
+      const auto position = TRY(choice_.choose(watch_.sightings()));
       // A cluster must learn of a backup that has never worked, too.
       if (!claim_) watch_.report_to(choice_.guess());
-      if (!*position) continue;
-      if (auto done = work_or_wait(**position); !done) return done;
+      if (!position) continue;
+      TRY(work_or_wait(*position));
     }
     return {};
   }
@@ -135,9 +134,8 @@ class Agent {
                              : ""};
     }
     if (!catalog.snapshots.empty()) return std::nullopt;
-    const auto objection = objection_to_new_folder(state_.archive);
-    if (!objection) return std::unexpected(objection.error());
-    return *objection ? std::optional(backup_failure(**objection)) : std::nullopt;
+    const auto objection = TRY(objection_to_new_folder(state_.archive));
+    return objection ? std::optional(backup_failure(*objection)) : std::nullopt;
   }
 
   std::expected<void, Failure> work(Progress& progress) {
@@ -176,9 +174,8 @@ class Agent {
           claim_->is_due(progress.claim(), progress.is_busy()) && !renew(progress))
         return false;
       if (BootClock::now() < next_choice) continue;
-      const auto position = choice_.choose(watch_.sightings());
-      if (!position) return std::unexpected(position.error());
-      if (*position && (*position)->cluster_id != cluster_id_) break;
+      const auto position = TRY(choice_.choose(watch_.sightings()));
+      if (position && position->cluster_id != cluster_id_) break;
       choice_.mark_if_stranger();
       next_choice = BootClock::now() + period_;
     }

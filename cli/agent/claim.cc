@@ -43,18 +43,17 @@ std::uint64_t Claim::complete_ms(std::uint64_t index, std::uint64_t applied_ms,
 }
 
 Result<void> Claim::look() {
-  const auto newest = newest_claim(store_, cluster_id_, seen_ ? seen_->number : 0);
-  if (!newest) return std::unexpected(newest.error());
+  const auto newest = TRY(newest_claim(store_, cluster_id_, seen_ ? seen_->number : 0));
   looked_ = BootClock::now();
-  if (!seen_ || !*newest || seen_->name() != (*newest)->name()) seen_since_ = looked_;
-  seen_ = *newest;
+  if (!seen_ || !newest || seen_->name() != newest->name()) seen_since_ = looked_;
+  seen_ = newest;
   return {};
 }
 
 Result<bool> Claim::is_vacant(std::uint64_t applied_index) {
   const Duration slack = idle_period_ - agent_.options.interval;
   if (covers(applied_index) && BootClock::now() < looked_ + idle_period_) return false;
-  if (const Result<void> looked = look(); !looked) return std::unexpected(looked.error());
+  TRY(look());
   if (!seen_ || seen_->agent == own_id_) return true;
   const Duration lasts = agent_.options.claim_lasts();
   if (covers(applied_index)) {
@@ -68,17 +67,16 @@ Result<bool> Claim::is_vacant(std::uint64_t applied_index) {
 Result<void> Claim::take(const ClaimObject& progress) {
   // The process may be paused at any point after this.
   const auto began = BootClock::now();
-  const auto old = list_objects<ClaimObject>(store_, folder_ + kClaimFolder,
-                                             numbered(0, UINT64_MAX, kOldClaimsMost));
-  if (!old) return std::unexpected(old.error());
+  const auto old = TRY(list_objects<ClaimObject>(store_, folder_ + kClaimFolder,
+                                                 numbered(0, UINT64_MAX, kOldClaimsMost)));
   Result<std::optional<ClaimObject>> newest =
-      old->empty() ? std::nullopt : std::optional(old->back());
+      old.empty() ? std::nullopt : std::optional(old.back());
   // A long listing may be incomplete, also below its limit, which counts other names too.
-  if (old->size() > kOldClaimsMost / 2) newest = newest_claim(store_, cluster_id_);
+  if (old.size() > kOldClaimsMost / 2) newest = newest_claim(store_, cluster_id_);
   if (!newest) return std::unexpected(newest.error());
   const std::uint64_t number = *newest ? (*newest)->number + kSkipped : 1;
   old_names_.clear();
-  for (const ClaimObject& each : *old) {
+  for (const ClaimObject& each : old) {
     if (each.number < number) old_names_.push_back(each.name());
   }
   seen_.reset();
@@ -107,17 +105,16 @@ Result<Claim::Renewal> Claim::renew(const ClaimObject& progress) {
   is_awaited_ = false;
   has_failed_ = true;
   const auto claims =
-      list_objects<ClaimObject>(store_, folder_ + kClaimFolder, numbered(written_.number));
-  if (!claims) return std::unexpected(claims.error());
-  if (claims->empty() || claims->back().agent != own_id_ ||
-      claims->back().number > attempted_number_) {
+      TRY(list_objects<ClaimObject>(store_, folder_ + kClaimFolder, numbered(written_.number)));
+  if (claims.empty() || claims.back().agent != own_id_ ||
+      claims.back().number > attempted_number_) {
     fresh_until_ = BootClock::time_point();
-    return claims->empty() ? Renewal::kVanished : Renewal::kTakenOver;
+    return claims.empty() ? Renewal::kVanished : Renewal::kTakenOver;
   }
-  for (const ClaimObject& each : *claims) {
+  for (const ClaimObject& each : claims) {
     if (std::ranges::count(old_names_, each.name()) == 0) old_names_.push_back(each.name());
   }
-  const Result<void> written = write(progress, claims->back().number + 1, began);
+  const Result<void> written = write(progress, claims.back().number + 1, began);
   return written ? Result<Renewal>(Renewal::kDone) : std::unexpected(written.error());
 }
 
@@ -144,7 +141,7 @@ void Claim::remove_old_claims() {
   const Result<void> done = agent_.of_claims.attempt([this]() -> Result<void> {
     for (int count = 0; count < kMostAtOnce && old_names_.size() > 1; ++count) {
       if (BootClock::now() >= fresh_until_.load()) break;
-      if (auto removed = store_.remove(folder_ + old_names_.front()); !removed) return removed;
+      TRY(store_.remove(folder_ + old_names_.front()));
       old_names_.pop_front();
     }
     return {};

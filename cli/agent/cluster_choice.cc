@@ -46,18 +46,16 @@ std::vector<ClusterChoice::Candidate> ClusterChoice::candidates_in(
 
 Result<void> ClusterChoice::read_url(const std::vector<Candidate>& candidates) {
   ObjectStore& store = *agent_.archive.store;
-  const auto ids = list_clusters(store);
-  if (!ids) return std::unexpected(ids.error());
+  const auto ids = TRY(list_clusters(store));
   for (const Candidate& each : candidates) {
     const raft::ClusterId id = each.position.cluster_id;
-    if (ids->size() < 2 || std::ranges::count(*ids, id) == 0) continue;
-    const auto listed = store.list(cluster_folder(id), {});
-    if (!listed) return std::unexpected(listed.error());
-    if (std::ranges::count(*listed, kStrangerMark, &Listed::name) == 0) continue;
+    if (ids.size() < 2 || std::ranges::count(ids, id) == 0) continue;
+    const auto listed = TRY(store.list(cluster_folder(id), {}));
+    if (std::ranges::count(listed, kStrangerMark, &Listed::name) == 0) continue;
     strangers_.insert(id);
     marked_.insert(id);
   }
-  known_.insert(ids->begin(), ids->end());
+  known_.insert(ids.begin(), ids.end());
   return {};
 }
 

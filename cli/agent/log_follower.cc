@@ -86,14 +86,13 @@ std::expected<Excerpt, Failure> LogFollower::ask(std::uint64_t from) {
     client.stay_with(cluster_id_);
     if (auto other = client.send(request)) reply = std::move(other);
   }
-  auto position = position_in(reply, asked_ms);
-  if (!position) return std::unexpected(position.error());
-  if (position->cluster_id != cluster_id_)
+  auto position = TRY(position_in(reply, asked_ms));
+  if (position.cluster_id != cluster_id_)
     return std::unexpected(Failure{.cause = "another cluster has answered"});
   const auto entries = decode_records(cluster_id_, from, Bytes::copy_of(reply->body));
   if (!entries) return std::unexpected(Failure{.cause = entries.error().message});
-  position->asked_ms = checked_time(asked_ms, *reply);
-  Excerpt excerpt{*position, entries->size(), std::move(reply->body),
+  position.asked_ms = checked_time(asked_ms, *reply);
+  Excerpt excerpt{position, entries->size(), std::move(reply->body),
                   std::string(reply->header("Anchor-Previous-Entry").value_or("")),
                   entries->empty() ? "" : storage::mark_of(entries->back())};
   excerpt.cluster_ms = 1000 * number_header(*reply, "Anchor-Time").value_or(0);

@@ -37,7 +37,7 @@ class SnapshotUpload {
     object_.size_bytes += bytes.size();
     if (upload_) return upload_->append(bytes);
     beginning_ += bytes;
-    if (auto scanned = scan_.take(as_bytes(bytes)); !scanned) return scanned;
+    TRY(scan_.take(as_bytes(bytes)));
     const storage::SnapshotSummary* header = scan_.header();
     if (header == nullptr) return {};
     if (header->cluster_id != cluster_id_) return failure("the server belongs to another cluster");
@@ -46,9 +46,7 @@ class SnapshotUpload {
     // A server without a quorum may send older data.
     object_.complete_ms = object_.revision >= before_.revision ? before_.time_ms : 0;
     object_.layout = layout_of_snapshot(as_bytes(beginning_));
-    auto upload = agent_.archive.create(path_of(cluster_id_, object_), &stored_bytes_);
-    if (!upload) return std::unexpected(upload.error());
-    upload_ = *std::move(upload);
+    upload_ = TRY(agent_.archive.create(path_of(cluster_id_, object_), &stored_bytes_));
     return upload_->append(beginning_);
   }
 

@@ -67,11 +67,10 @@ void Upkeep::record_jumps() {
 }
 
 Result<void> Upkeep::record(const ClockJump& jump) {
-  const auto catalog = read_recent_catalog(store_, work_.cluster_id);
-  if (!catalog) return std::unexpected(catalog.error());
-  const JumpObject object{catalog->jumps.empty() ? 1 : catalog->jumps.back().number + 1,
-                          catalog->snapshots.empty() ? 0 : catalog->snapshots.back().index, jump};
-  return work_.reserve.write(catalog->path(object.name()), "");
+  const auto catalog = TRY(read_recent_catalog(store_, work_.cluster_id));
+  const JumpObject object{catalog.jumps.empty() ? 1 : catalog.jumps.back().number + 1,
+                          catalog.snapshots.empty() ? 0 : catalog.snapshots.back().index, jump};
+  return work_.reserve.write(catalog.path(object.name()), "");
 }
 
 // `stored` is the progress from before the catalog was read.
@@ -122,24 +121,21 @@ Result<void> Upkeep::pass() {
   auto catalog = read_recent_catalog(store_, work_.cluster_id);
   if (!catalog) return std::unexpected(catalog.error());
   check(*catalog, stored);
-  const auto kept = snapshots_to_keep(*catalog);
-  if (!kept) return std::unexpected(kept.error());
+  const auto kept = TRY(snapshots_to_keep(*catalog));
   const auto may_remove = [this] { return work_.claim.await_fresh(stop_); };
-  if (!kept->empty() && work_.progress.allows_expiry_up_to(kept->back())) {
+  if (!kept.empty() && work_.progress.allows_expiry_up_to(kept.back())) {
     if (!may_remove()) {
       next_expiry_ms_ = 0;
       return {};
     }
-    const auto [name, text] = declaration_of(*catalog, *kept);
-    if (auto done = work_.reserve.write(name, text); !done) return done;
+    const auto [name, text] = declaration_of(*catalog, kept);
+    TRY(work_.reserve.write(name, text));
     catalog = read_recent_catalog(store_, work_.cluster_id);
     if (!catalog) return std::unexpected(catalog.error());
-    agent_.log.note("the log before revision " + std::to_string(kept->back().revision) +
+    agent_.log.note("the log before revision " + std::to_string(kept.back().revision) +
                     " has expired");
   }
-  Result<void> done =
-      agent_.of_objects.attempt([&] { return remove_expired(store_, *catalog, may_remove); });
-  if (!done) return done;
+  TRY(agent_.of_objects.attempt([&] { return remove_expired(store_, *catalog, may_remove); }));
   return agent_.of_uploads.attempt(
       [&] { return remove_obsolete_uploads(store_, *catalog, may_remove); });
 }

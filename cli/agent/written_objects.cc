@@ -11,10 +11,9 @@ Result<bool> is_intact(ObjectStore& store, raft::ClusterId cluster_id, const cha
                        const std::optional<Object>& object) {
   if (!object) return true;
   const auto found =
-      list_objects<Object>(store, cluster_folder(cluster_id, object->layout) + folder,
-                           numbered(object->position(), object->position() + 1));
-  if (!found) return std::unexpected(found.error());
-  return std::ranges::any_of(*found, [&](const Object& each) {
+      TRY(list_objects<Object>(store, cluster_folder(cluster_id, object->layout) + folder,
+                               numbered(object->position(), object->position() + 1)));
+  return std::ranges::any_of(found, [&](const Object& each) {
     return each.name() == object->name() && each.size_bytes == object->size_bytes;
   });
 }

@@ -21,9 +21,7 @@ auto read_snapshot_with(const Archive& archive, raft::ClusterId cluster_id,
                         const SnapshotObject& snapshot) -> decltype(Reader().finish()) {
   const std::string path = path_of(cluster_id, snapshot);
   Reader reader;
-  const Result<void> read =
-      archive.read(path, [&](std::string_view bytes) { return reader.take(as_bytes(bytes)); });
-  if (!read) return std::unexpected(read.error());
+  TRY(archive.read(path, [&](std::string_view bytes) { return reader.take(as_bytes(bytes)); }));
   auto whole = reader.finish();
   if (!whole) return std::unexpected(archive.damage(path, whole.error().message));
   raft::ClusterId found;
@@ -84,12 +82,11 @@ Result<storage::SnapshotSummary> scan_snapshot(const Archive& archive, raft::Clu
 
 Result<Replay> Replay::begin(std::shared_ptr<const Archive> archive, raft::ClusterId cluster_id,
                              const Span& span, const SnapshotObject& snapshot) {
-  auto loaded = read_snapshot_with<storage::SnapshotReader>(*archive, cluster_id, snapshot);
-  if (!loaded) return std::unexpected(loaded.error());
-  if (const auto sound = io::check_values(loaded->store); !sound) {
+  auto loaded = TRY(read_snapshot_with<storage::SnapshotReader>(*archive, cluster_id, snapshot));
+  if (const auto sound = io::check_values(loaded.store); !sound) {
     return std::unexpected(archive->damage(path_of(cluster_id, snapshot), sound.error().message));
   }
-  return Replay(std::move(archive), *std::move(loaded), span, snapshot);
+  return Replay(std::move(archive), std::move(loaded), span, snapshot);
 }
 
 Replay::Replay(std::shared_ptr<const Archive> archive, storage::Snapshot loaded, const Span& span,
@@ -114,23 +111,20 @@ Result<void> Replay::advance(const Point& point, const Observer* observer) {
   std::uint64_t included_index = 0;
   while (store_.revision().value() < point.revision.value_or(UINT64_MAX) &&
          index() < point.index.value_or(UINT64_MAX)) {
-    const auto next = log_.entry_after(index());
-    if (!next) return std::unexpected(next.error());
-    if (*next == nullptr) break;
-    const raft::Entry& entry = **next;
+    const auto next = TRY(log_.entry_after(index()));
+    if (next == nullptr) break;
+    const raft::Entry& entry = *next;
     if (const auto* logged = std::get_if<raft::Command>(&entry.payload)) {
       const Interval time = log_.time();
       reach(time.to_ms);
       if (time.to_ms > left.to_ms && index() >= included_index) {
-        const auto found = log_.find_return_to(left);
-        if (!found) return std::unexpected(found.error());
-        if (*found == 0) break;
-        included_index = *found;
+        const auto found = TRY(log_.find_return_to(left));
+        if (found == 0) break;
+        included_index = found;
       }
       const auto command = kv::command_to_apply(logged->payload, entry.term.value());
       if (!command && !kv::decode_command(logged->payload)) ++unknown_commands_;
-      if (auto applied = command ? apply(*command, time, observer) : Result<void>(); !applied)
-        return applied;
+      TRY(command ? apply(*command, time, observer) : Result<void>());
     }
     if (const auto* members = std::get_if<raft::SharedConfiguration>(&entry.payload)) {
       meta_.configuration = *members;
@@ -171,7 +165,7 @@ Result<void> Replay::check(const kv::Command& command) {
 }
 
 Result<void> Replay::apply(const kv::Command& command, Interval time, const Observer* observer) {
-  if (auto sound = check(command); !sound) return sound;
+  TRY(check(command));
   const kv::Revision revision = store_.revision();
   const Author author = observer != nullptr ? author_of(command, store_) : Author();
   // A copy of the tree makes each write slower.
@@ -202,7 +196,7 @@ Result<void> Replay::apply(const kv::Command& command, Interval time, const Obse
   time_ = time;
   if (observer == nullptr) return {};
   for (const kv::Change& change : last_changes(store_, before, observer->keys)) {
-    if (auto taken = observer->take(change, time, author); !taken) return taken;
+    TRY(observer->take(change, time, author));
   }
   return {};
 }

@@ -100,9 +100,8 @@ bool can_continue(const Replay& replay, const Source::Place& place, const Point&
 }  // namespace
 
 Result<Point> parse_time_point(std::string_view text) {
-  const auto time_ms = parse_typed_time(text, io::unix_now_ms());
-  if (!time_ms) return std::unexpected(time_ms.error());
-  return Point{.time_ms = *time_ms, .is_relative = is_relative_time(text)};
+  const auto time_ms = TRY(parse_typed_time(text, io::unix_now_ms()));
+  return Point{.time_ms = time_ms, .is_relative = is_relative_time(text)};
 }
 
 Result<Point> parse_point(std::string_view text) {
@@ -394,7 +393,7 @@ std::expected<void, Failure> Source::check_clocks(const Catalog& catalog,
 }
 
 std::expected<void, Failure> Source::check_point(const Place& place, const Point& point) const {
-  if (auto checked = check_clocks(*place.catalog, point); !checked) return checked;
+  TRY(check_clocks(*place.catalog, point));
   const std::string lack = lack_at(place, point);
   if (lack.empty()) return {};
   return flags_.stale.accept({ExitCode::kFailed, lack, kListHint}, *context_);
@@ -452,37 +451,33 @@ std::expected<Replay, Failure> Source::advance_within(Place place, const Point& 
     failed.cause += "; the log could be read up to " + describe_state(*replay);
     const bool is_lost = error.is_damage() || error.kind == Error::Kind::kMissing;
     if (!may_end_early || !is_lost || replay->has_wrong_data()) return std::unexpected(failed);
-    if (auto accepted = flags_.stale.accept(failed, *context_); !accepted)
-      return std::unexpected(accepted.error());
+    TRY(flags_.stale.accept(failed, *context_));
     return replay;
   }
 }
 
 std::expected<Replay, Failure> Source::replay_to(const Point& point,
                                                  std::optional<Replay> earlier) const {
-  const auto place = find(point);
-  if (!place) return std::unexpected(place.error());
-  if (auto checked = check_point(*place, point); !checked) return std::unexpected(checked.error());
-  if (earlier && !can_continue(*earlier, *place, point)) earlier.reset();
-  auto replay =
-      advance_within(*place, point, std::move(earlier), /*may_end_early=*/!point.revision);
+  const auto place = TRY(find(point));
+  TRY(check_point(place, point));
+  if (earlier && !can_continue(*earlier, place, point)) earlier.reset();
+  auto replay = advance_within(place, point, std::move(earlier), /*may_end_early=*/!point.revision);
   if (!replay) return replay;
   if (point.revision && replay->store().revision().value() != *point.revision) {
     return std::unexpected(Failure{ExitCode::kNotFound,
                                    "the backup has no revision " + std::to_string(*point.revision),
                                    kListHint});
   }
-  if (auto checked = check_replay(*replay, point.time_ms.has_value()); !checked)
-    return std::unexpected(checked.error());
+  TRY(check_replay(*replay, point.time_ms.has_value()));
   return replay;
 }
 
 std::expected<bool, Failure> Source::ends_with_access_control(raft::ClusterId cluster_id) const {
   const auto catalog = std::ranges::find(catalogs_, cluster_id, &Catalog::cluster_id);
-  const auto replay = advance_within({&*catalog, spans_.at(cluster_id).back()}, {}, std::nullopt,
-                                     /*may_end_early=*/false);
-  if (!replay) return std::unexpected(replay.error());
-  return replay->store().access().enabled();
+  const auto replay =
+      TRY(advance_within({&*catalog, spans_.at(cluster_id).back()}, {}, std::nullopt,
+                         /*may_end_early=*/false));
+  return replay.store().access().enabled();
 }
 
 std::string describe_state(const Replay& replay) {

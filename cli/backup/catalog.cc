@@ -17,12 +17,11 @@ namespace {
 Result<std::vector<std::string>> read_kept(ObjectStore& store, const std::string& path) {
   constexpr std::size_t kMostBytes = 16 << 20;
   std::string text;
-  const Result<void> read = store.read(path, [&](std::string_view bytes) -> Result<void> {
+  TRY(store.read(path, [&](std::string_view bytes) -> Result<void> {
     text += bytes;
     return text.size() <= kMostBytes ? Result<void>()
                                      : failure(store.location(path) + " is too large");
-  });
-  if (!read) return std::unexpected(read.error());
+  }));
   std::vector<std::string> names;
   std::istringstream lines(text);
   for (std::string line; std::getline(lines, line);) names.push_back(line);
@@ -31,12 +30,10 @@ Result<std::vector<std::string>> read_kept(ObjectStore& store, const std::string
 }
 
 Result<void> set_expired_apart(ObjectStore& store, Catalog& catalog) {
-  const auto marks = list_objects<KeptObject>(store, catalog.path(kKeptFolder));
-  if (!marks) return std::unexpected(marks.error());
-  if (marks->empty()) return {};
-  auto kept = read_kept(store, catalog.path(marks->back().name()));
-  if (!kept) return std::unexpected(kept.error());
-  catalog.expired_index = marks->back().index;
+  const auto marks = TRY(list_objects<KeptObject>(store, catalog.path(kKeptFolder)));
+  if (marks.empty()) return {};
+  auto kept = TRY(read_kept(store, catalog.path(marks.back().name())));
+  catalog.expired_index = marks.back().index;
   const auto expires = [&](const std::string& path, bool expired) {
     if (expired) catalog.expired.push_back(path);
     return expired;
@@ -44,8 +41,8 @@ Result<void> set_expired_apart(ObjectStore& store, Catalog& catalog) {
   std::erase_if(catalog.segments, [&](const SegmentObject& segment) {
     return segment.last <= catalog.expired_index;
   });
-  if (kept->empty()) return {};
-  catalog.kept = *std::move(kept);
+  if (kept.empty()) return {};
+  catalog.kept = std::move(kept);
   std::erase_if(catalog.snapshots, [&](const SnapshotObject& snapshot) {
     return expires(path_of(catalog.cluster_id, snapshot),
                    snapshot.index < catalog.expired_index &&
@@ -55,7 +52,7 @@ Result<void> set_expired_apart(ObjectStore& store, Catalog& catalog) {
     return expires(catalog.path(jump.name()),
                    !catalog.snapshots.empty() && jump.snapshot < catalog.snapshots.front().index);
   });
-  for (const KeptObject& mark : *marks)
+  for (const KeptObject& mark : marks)
     expires(catalog.path(mark.name()), mark.index < catalog.expired_index);
   return {};
 }
@@ -93,21 +90,14 @@ std::set<std::string> suffixes_in(const Catalog& catalog) {
 Result<Catalog> read_catalog_from(ObjectStore& store, raft::ClusterId cluster_id,
                                   std::uint64_t first) {
   Catalog catalog{cluster_id};
-  const auto claim = newest_claim(store, cluster_id);
-  if (!claim) return std::unexpected(claim.error());
-  catalog.claim = *claim;
-  auto segments = list_all_layouts<SegmentObject>(store, cluster_id, kLogFolder, numbered(first));
-  if (!segments) return std::unexpected(segments.error());
-  catalog.segments = *std::move(segments);
+  catalog.claim = TRY(newest_claim(store, cluster_id));
+  catalog.segments =
+      TRY(list_all_layouts<SegmentObject>(store, cluster_id, kLogFolder, numbered(first)));
   if (first > 0 && !catalog.segments.empty())
     catalog.unlisted_index = catalog.segments.front().first - 1;
-  auto snapshots = list_all_layouts<SnapshotObject>(store, cluster_id, kSnapshotFolder);
-  if (!snapshots) return std::unexpected(snapshots.error());
-  catalog.snapshots = *std::move(snapshots);
-  auto jumps = list_objects<JumpObject>(store, catalog.path(kClockFolder));
-  if (!jumps) return std::unexpected(jumps.error());
-  catalog.jumps = *std::move(jumps);
-  if (auto done = set_expired_apart(store, catalog); !done) return std::unexpected(done.error());
+  catalog.snapshots = TRY(list_all_layouts<SnapshotObject>(store, cluster_id, kSnapshotFolder));
+  catalog.jumps = TRY(list_objects<JumpObject>(store, catalog.path(kClockFolder)));
+  TRY(set_expired_apart(store, catalog));
   return catalog;
 }
 
@@ -236,10 +226,9 @@ Result<void> Catalog::check_some_key(const Archive& archive) const {
 }
 
 Result<std::vector<raft::ClusterId>> list_clusters(ObjectStore& store) {
-  const auto folders = store.list("", {});
-  if (!folders) return std::unexpected(folders.error());
+  const auto folders = TRY(store.list("", {}));
   std::vector<raft::ClusterId> ids;
-  for (const Listed& folder : *folders) {
+  for (const Listed& folder : folders) {
     const auto id = parse_cluster_id(folder.name.substr(0, folder.name.size() - 1));
     if (id && folder.name.ends_with('/')) ids.push_back(*id);
   }
@@ -278,37 +267,32 @@ Result<Catalog> read_catalog(ObjectStore& store, raft::ClusterId cluster_id) {
 
 Result<Catalog> read_recent_catalog(ObjectStore& store, raft::ClusterId cluster_id) {
   // The catalog cannot reuse this listing: it must list the snapshots after the log.
-  const auto snapshots = list_all_layouts<SnapshotObject>(store, cluster_id, kSnapshotFolder);
-  if (!snapshots) return std::unexpected(snapshots.error());
-  const std::uint64_t index = snapshots->empty() ? 0 : snapshots->back().index;
+  const auto snapshots = TRY(list_all_layouts<SnapshotObject>(store, cluster_id, kSnapshotFolder));
+  const std::uint64_t index = snapshots.empty() ? 0 : snapshots.back().index;
   // Names sort by the first entry, and a segment has any number of entries.
   for (std::uint64_t back = 1000; back < index; back *= 4) {
-    const auto any = list_all_layouts<SegmentObject>(store, cluster_id, kLogFolder,
-                                                     numbered(index - back, index + 1, 1));
-    if (!any) return std::unexpected(any.error());
-    if (!any->empty()) return read_catalog_from(store, cluster_id, index - back);
+    const auto any = TRY(list_all_layouts<SegmentObject>(store, cluster_id, kLogFolder,
+                                                         numbered(index - back, index + 1, 1)));
+    if (!any.empty()) return read_catalog_from(store, cluster_id, index - back);
   }
   return read_catalog(store, cluster_id);
 }
 
 Result<std::vector<Catalog>> read_catalogs(ObjectStore& store) {
-  const auto ids = list_clusters(store);
-  if (!ids) return std::unexpected(ids.error());
+  const auto ids = TRY(list_clusters(store));
   std::vector<Catalog> catalogs;
-  for (const raft::ClusterId id : *ids) {
+  for (const raft::ClusterId id : ids) {
     const std::string folder = hex16(id.value()) + "/";
-    const auto layouts = store.list(folder, {});
-    if (!layouts) return std::unexpected(layouts.error());
-    for (const Listed& layout : *layouts) {
+    const auto layouts = TRY(store.list(folder, {}));
+    for (const Listed& layout : layouts) {
       if (layout.name.starts_with('v') && layout.name.ends_with('/') &&
           std::ranges::count(kLayouts, layout.name, layout_folder) == 0) {
         return failure(store.location(folder + layout.name) +
                        " has the layout of a later version; use a newer anchorctl");
       }
     }
-    auto catalog = read_catalog(store, id);
-    if (!catalog) return std::unexpected(catalog.error());
-    catalogs.push_back(*std::move(catalog));
+    auto catalog = TRY(read_catalog(store, id));
+    catalogs.push_back(std::move(catalog));
   }
   return catalogs;
 }
@@ -316,20 +300,18 @@ Result<std::vector<Catalog>> read_catalogs(ObjectStore& store) {
 Result<std::optional<Error>> objection_to_new_folder(const Archive& archive) {
   ObjectStore& store = *archive.store;
   for (const Layout layout : kLayouts) {
-    const auto own = list_objects<SnapshotObject>(store, layout_folder(layout) + kSnapshotFolder);
-    if (!own) return std::unexpected(own.error());
-    if (!own->empty())
+    const auto own =
+        TRY(list_objects<SnapshotObject>(store, layout_folder(layout) + kSnapshotFolder));
+    if (!own.empty())
       return Error{store.location("") +
                    " is a cluster's folder in a backup; give the URL without it"};
   }
-  const auto ids = list_clusters(store);
-  if (!ids) return std::unexpected(ids.error());
+  const auto ids = TRY(list_clusters(store));
   std::optional<Error> objection;
-  for (const raft::ClusterId id : *ids) {
-    auto snapshots = list_all_layouts<SnapshotObject>(store, id, kSnapshotFolder);
-    if (!snapshots) return std::unexpected(snapshots.error());
-    if (snapshots->empty()) continue;
-    const Result<void> fits = Catalog{id, *std::move(snapshots)}.check_some_key(archive);
+  for (const raft::ClusterId id : ids) {
+    auto snapshots = TRY(list_all_layouts<SnapshotObject>(store, id, kSnapshotFolder));
+    if (snapshots.empty()) continue;
+    const Result<void> fits = Catalog{id, std::move(snapshots)}.check_some_key(archive);
     if (fits) return std::nullopt;
     objection = fits.error();
   }

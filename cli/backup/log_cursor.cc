@@ -19,9 +19,7 @@ Result<const raft::Entry*> LogCursor::entry_after(std::uint64_t index) {
     } else {
       entries_.clear();
       next_ = 0;
-      auto entries = segments_.next();
-      if (!entries) return std::unexpected(entries.error());
-      entries_ = *std::move(entries);
+      entries_ = TRY(segments_.next());
     }
   }
   return &entries_[next_ - 1].entry;

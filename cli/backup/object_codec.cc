@@ -98,7 +98,7 @@ class Decryption {
       rest.remove_prefix(kStreamHeaderBytes);
     }
     for (; begun_ && rest.size() >= kSealedBytes; rest.remove_prefix(kSealedBytes)) {
-      if (auto opened = open(rest.substr(0, kSealedBytes), 0); !opened) return opened;
+      TRY(open(rest.substr(0, kSealedBytes), 0));
     }
     sealed_.erase(0, sealed_.size() - rest.size());
     return {};
@@ -151,7 +151,7 @@ class CompressingUpload final : public ObjectStore::Upload {
       ZSTD_outBuffer out{packed_.data(), packed_.size(), 0};
       left = ZSTD_compressStream2(context_.get(), &out, &in, directive);
       if (ZSTD_isError(left) != 0) return failure(std::string("zstd: ") + ZSTD_getErrorName(left));
-      if (auto appended = next_->append({packed_.data(), out.pos}); !appended) return appended;
+      TRY(next_->append({packed_.data(), out.pos}));
     } while (directive == ZSTD_e_end ? left > 0 : in.pos < in.size);
     return {};
   }
@@ -173,7 +173,7 @@ class Decompression {
       ZSTD_outBuffer out{plain_.data(), plain_.size(), 0};
       const std::size_t left = ZSTD_decompressStream(context_.get(), &out, &in);
       if (ZSTD_isError(left) != 0) return failure(std::string("zstd: ") + ZSTD_getErrorName(left));
-      if (auto taken = next_({plain_.data(), out.pos}); !taken) return taken;
+      TRY(next_({plain_.data(), out.pos}));
       ended_ = left == 0;
       full = out.pos == out.size;
     }
@@ -194,19 +194,18 @@ class Decompression {
 
 Result<Key> read_key_file(const std::string& path) {
   constexpr std::size_t kLeastBytes = 32;
-  const auto bytes = io::read_small_file(path, 4096);
-  if (!bytes) return std::unexpected(bytes.error());
+  const auto bytes = TRY(io::read_small_file(path, 4096));
   // An editor may change the encoding and the line ends, and must not change the key with that.
   const std::string text(trimmed(read_small_text(path).value_or("")));
   const bool is_text = text.size() >= kLeastBytes &&
                        std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; });
-  if (!is_text && bytes->size() != kLeastBytes) {
+  if (!is_text && bytes.size() != kLeastBytes) {
     return failure(path +
                    " is not a key, which is one line of at least 32 random ASCII characters; "
                    "'openssl rand -hex 32' makes one");
   }
   if (sodium_init() < 0) return failure("libsodium cannot start");
-  const std::string& secret = is_text ? text : *bytes;
+  const std::string& secret = is_text ? text : bytes;
   Key key;
   crypto_generichash(key.bytes.data(), key.bytes.size(), bytes_of(secret), secret.size(), nullptr,
                      0);
@@ -222,9 +221,8 @@ bool Archive::opens(const std::string& suffix) const {
 
 Result<std::unique_ptr<ObjectStore::Upload>> Archive::create(const std::string& name,
                                                              std::uint64_t* stored_bytes) const {
-  auto upload = store->create(name);
-  if (!upload) return upload;
-  std::unique_ptr<ObjectStore::Upload> next = *std::move(upload);
+  auto upload = TRY(store->create(name));
+  std::unique_ptr<ObjectStore::Upload> next = std::move(upload);
   if (stored_bytes != nullptr)
     next = std::make_unique<CountingUpload>(std::move(next), *stored_bytes);
   if (!keys.empty()) next = std::make_unique<EncryptingUpload>(std::move(next), keys.front(), name);
@@ -263,13 +261,11 @@ Result<void> Archive::decode(const std::string& name, const ReadStored& stored,
 
 Result<Archive> open_archive(const std::string& url, const std::vector<std::string>& key_files,
                              const Environment& environment, Duration patience) {
-  auto store = open_object_store(url, environment, patience);
-  if (!store) return std::unexpected(store.error());
-  Archive archive{*std::move(store)};
+  auto store = TRY(open_object_store(url, environment, patience));
+  Archive archive{std::move(store)};
   for (const std::string& path : key_files) {
-    const auto key = read_key_file(path);
-    if (!key) return std::unexpected(key.error());
-    archive.keys.push_back(*key);
+    const auto key = TRY(read_key_file(path));
+    archive.keys.push_back(key);
   }
   return archive;
 }

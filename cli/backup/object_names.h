@@ -133,11 +133,10 @@ NameRange numbered(std::uint64_t low, std::uint64_t high = UINT64_MAX, std::size
 template <typename Object>
 Result<std::vector<Object>> list_objects(ObjectStore& store, const std::string& folder,
                                          const NameRange& range = {}) {
-  auto all = store.list(folder, range);
-  if (!all) return std::unexpected(all.error());
-  std::ranges::sort(*all, {}, &Listed::name);
+  auto all = TRY(store.list(folder, range));
+  std::ranges::sort(all, {}, &Listed::name);
   std::vector<Object> objects;
-  for (const Listed& listed : *all) {
+  for (const Listed& listed : all) {
     if (auto object = Object::parse(listed)) objects.push_back(*std::move(object));
   }
   return objects;
@@ -149,10 +148,9 @@ Result<std::vector<Object>> list_all_layouts(ObjectStore& store, raft::ClusterId
                                              const char* folder, const NameRange& range = {}) {
   std::vector<Object> all;
   for (const Layout layout : kLayouts) {
-    auto objects = list_objects<Object>(store, cluster_folder(id, layout) + folder, range);
-    if (!objects) return objects;
+    auto objects = TRY(list_objects<Object>(store, cluster_folder(id, layout) + folder, range));
     const auto earlier = std::ssize(all);
-    for (Object& object : *objects) all.emplace_back(std::move(object)).layout = layout;
+    for (Object& object : objects) all.emplace_back(std::move(object)).layout = layout;
     std::ranges::inplace_merge(all, all.begin() + earlier, {}, &Object::position);
   }
   return all;

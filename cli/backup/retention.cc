@@ -72,14 +72,12 @@ Result<void> remove_expired_log(ObjectStore& store, const Catalog& catalog,
                                 const std::function<bool()>& may_remove) {
   constexpr std::size_t kBatch = 10'000;
   for (bool more = catalog.expired_index > 0; std::exchange(more, false);) {
-    const auto segments = list_all_layouts<SegmentObject>(
-        store, catalog.cluster_id, kLogFolder, numbered(0, catalog.expired_index + 1, kBatch));
-    if (!segments) return std::unexpected(segments.error());
-    for (const SegmentObject& segment : *segments) {
+    const auto segments = TRY(list_all_layouts<SegmentObject>(
+        store, catalog.cluster_id, kLogFolder, numbered(0, catalog.expired_index + 1, kBatch)));
+    for (const SegmentObject& segment : segments) {
       if (segment.last > catalog.expired_index) continue;
       if (!may_remove()) return {};
-      if (auto removed = store.remove(path_of(catalog.cluster_id, segment)); !removed)
-        return removed;
+      TRY(store.remove(path_of(catalog.cluster_id, segment)));
       more = true;
     }
   }
@@ -89,13 +87,11 @@ Result<void> remove_expired_log(ObjectStore& store, const Catalog& catalog,
 Result<void> remove_uploads_of(ObjectStore& store, const Catalog& catalog, Layout layout,
                                const std::function<bool()>& may_remove) {
   const std::string folder = cluster_folder(catalog.cluster_id, layout);
-  Result<void> removed =
-      store.remove_unfinished(folder + kSnapshotFolder, [&](std::string_view name) {
-        const auto snapshot = SnapshotObject::parse({std::string(name)});
-        return snapshot && !catalog.snapshots.empty() &&
-               snapshot->index <= catalog.snapshots.back().index && may_remove();
-      });
-  if (!removed) return removed;
+  TRY(store.remove_unfinished(folder + kSnapshotFolder, [&](std::string_view name) {
+    const auto snapshot = SnapshotObject::parse({std::string(name)});
+    return snapshot && !catalog.snapshots.empty() &&
+           snapshot->index <= catalog.snapshots.back().index && may_remove();
+  }));
   return store.remove_unfinished(folder + kLogFolder, [&](std::string_view name) {
     const auto segment = SegmentObject::parse({std::string(name)});
     return segment && !catalog.segments.empty() && segment->last <= catalog.segments.back().last &&
@@ -202,10 +198,10 @@ Result<void> remove_expired(ObjectStore& store, const Catalog& catalog,
                             const std::function<bool()>& may_remove) {
   // Without the snapshot that replaces them, the expired objects may be all that is left.
   if (!catalog.has_base()) return {};
-  if (auto removed = remove_expired_log(store, catalog, may_remove); !removed) return removed;
+  TRY(remove_expired_log(store, catalog, may_remove));
   for (const std::string& path : catalog.expired) {
     if (!may_remove()) return {};
-    if (auto removed = store.remove(path); !removed) return removed;
+    TRY(store.remove(path));
   }
   return {};
 }
@@ -213,18 +209,16 @@ Result<void> remove_expired(ObjectStore& store, const Catalog& catalog,
 Result<void> remove_obsolete_uploads(ObjectStore& store, const Catalog& catalog,
                                      const std::function<bool()>& may_remove) {
   for (const Layout layout : kLayouts) {
-    if (auto removed = remove_uploads_of(store, catalog, layout, may_remove); !removed)
-      return removed;
+    TRY(remove_uploads_of(store, catalog, layout, may_remove));
   }
   return {};
 }
 
 Result<void> remove_old_claims(ObjectStore& store, const Catalog& catalog,
                                const std::function<bool()>& may_remove) {
-  const auto claims = list_objects<ClaimObject>(store, catalog.path(kClaimFolder));
-  if (!claims) return std::unexpected(claims.error());
-  for (std::size_t at = 0; at + 2 < claims->size() && may_remove(); ++at) {
-    if (auto removed = store.remove(catalog.path((*claims)[at].name())); !removed) return removed;
+  const auto claims = TRY(list_objects<ClaimObject>(store, catalog.path(kClaimFolder)));
+  for (std::size_t at = 0; at + 2 < claims.size() && may_remove(); ++at) {
+    TRY(store.remove(catalog.path(claims[at].name())));
   }
   return {};
 }

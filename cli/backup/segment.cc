@@ -61,9 +61,8 @@ Result<std::vector<DatedEntry>> decode_segment(raft::ClusterId cluster_id, std::
       return failure("a batch is cut short");
     const Interval committed{number_at(segment, at), number_at(segment, at + 8)};
     const Bytes records = segment.slice(at + kBatchHeaderBytes, number_at(segment, at + 16));
-    auto entries = decode_records(cluster_id, first + all.size(), records);
-    if (!entries) return std::unexpected(entries.error());
-    for (raft::Entry& entry : *entries) all.push_back({std::move(entry), committed});
+    auto entries = TRY(decode_records(cluster_id, first + all.size(), records));
+    for (raft::Entry& entry : entries) all.push_back({std::move(entry), committed});
     at += kBatchHeaderBytes + records.size();
   }
   return all;

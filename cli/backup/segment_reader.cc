@@ -13,11 +13,10 @@ Result<std::vector<DatedEntry>> decode_stored(const Archive& archive, raft::Clus
                                               const Archive::ReadStored& stored) {
   const std::string path = path_of(cluster_id, segment);
   std::string bytes;
-  const Result<void> read = archive.decode(path, stored, [&](std::string_view more) {
+  TRY(archive.decode(path, stored, [&](std::string_view more) {
     bytes += more;
     return bytes.size() <= kSegmentBytesMost ? Result<void>() : failure("it is too large");
-  });
-  if (!read) return std::unexpected(read.error());
+  }));
   auto entries = decode_segment(cluster_id, segment.first, Bytes::copy_of(bytes));
   if (entries && entries->size() == segment.last - segment.first + 1) return entries;
   return std::unexpected(archive.damage(
@@ -30,12 +29,11 @@ Result<std::string> fetch_stored(const std::shared_ptr<const Archive>& archive,
   constexpr std::uint64_t kMostBytes = kSegmentBytesMost + (1 << 20);
   std::string bytes;
   bytes.reserve(std::min(listed_bytes, kMostBytes));
-  const Result<void> read = archive->store->read(path, [&](std::string_view more) -> Result<void> {
+  TRY(archive->store->read(path, [&](std::string_view more) -> Result<void> {
     bytes += more;
     if (bytes.size() <= kMostBytes) return {};
     return std::unexpected(archive->damage(path, "it is too large"));
-  });
-  if (!read) return std::unexpected(read.error());
+  }));
   return bytes;
 }
 

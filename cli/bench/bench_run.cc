@@ -468,9 +468,8 @@ std::expected<BenchResult, Failure> run_bench_load(const GlobalOptions& options,
   const auto run = [&]() -> std::expected<BenchResult, Failure> {
     std::vector<BenchEndpoint> endpoints;
     for (const std::string& endpoint : options.endpoints) {
-      auto resolved = resolve(endpoint, options.timeout);
-      if (!resolved) return std::unexpected(std::move(resolved.error()));
-      endpoints.push_back(std::move(*resolved));
+      auto resolved = TRY(resolve(endpoint, options.timeout));
+      endpoints.push_back(std::move(resolved));
     }
     if (options.security.https) {
       const auto tls = load_tls(options.security);

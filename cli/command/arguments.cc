@@ -126,7 +126,7 @@ Argument Arguments::list(const char* name, const char* kind, const char* help, T
     for (const auto& part : text | std::views::split(',')) {
       const std::string value(trimmed({part.begin(), part.end()}));
       if (value.empty()) continue;
-      if (auto taken = take(value); !taken) return taken;
+      TRY(take(value));
     }
     return {};
   });

@@ -53,9 +53,7 @@ class Arguments {
   Argument parsed(const char* name, const char* kind, const char* help, Parse parse,
                   Target& target) {
     return add(name, kind, help, [parse, &target](const std::string& text) -> Result<void> {
-      auto value = parse(text);
-      if (!value) return std::unexpected(value.error());
-      target = *std::move(value);
+      target = TRY(parse(text));
       return {};
     });
   }

@@ -75,7 +75,7 @@ Result<void> check_config_key(const std::string& key) {
 }
 
 Result<std::string> config_value(const std::string& key, const toml::node& node) {
-  if (const auto known = check_config_key(key); !known) return std::unexpected(known.error());
+  TRY(check_config_key(key));
   if (const auto* text = node.as_string()) return text->get();
   if (key != "endpoints") return failure(key + " must be text in quotes");
   const auto* list = node.as_array();
@@ -88,16 +88,15 @@ Result<std::string> config_value(const std::string& key, const toml::node& node)
 }
 
 Result<OptionSource> read_config(const std::string& path) {
-  const auto text = io::read_small_file(path, 64 << 10);
-  if (!text) return std::unexpected(text.error());
+  const auto text = TRY(io::read_small_file(path, 64 << 10));
   const auto line_of = [&](const toml::source_region& region) {
     return path + ", line " + std::to_string(region.begin.line);
   };
-  if (const auto flat = io::check_toml_depth(*text); !flat)
+  if (const auto flat = io::check_toml_depth(text); !flat)
     return failure(path + ": " + flat.error().message);
   OptionSource source;
   try {
-    const toml::table table = toml::parse(*text);
+    const toml::table table = toml::parse(text);
     for (const auto& [key, node] : table) {
       std::string name(key.str());
       std::ranges::replace(name, '_', '-');
@@ -109,7 +108,7 @@ Result<OptionSource> read_config(const std::string& path) {
                              std::filesystem::path(path).parent_path()};
     }
   } catch (const toml::parse_error& error) {
-    return failure(line_of(error.source()) + ": " + config_mistake(error, *text));
+    return failure(line_of(error.source()) + ": " + config_mistake(error, text));
   }
   return source;
 }
@@ -286,10 +285,8 @@ std::expected<void, Failure> prepare_security(Security& security, const Console&
     if (!loaded) return std::unexpected(Failure{ExitCode::kLocalFile, loaded.error().message});
   }
   if (security.user.empty() || !security.password.empty()) return {};
-  auto password = ask_password("password of " + printable(security.user), console,
-                               "set ANCHOR_PASSWORD, or use a token");
-  if (!password) return std::unexpected(password.error());
-  security.password = *std::move(password);
+  security.password = TRY(ask_password("password of " + printable(security.user), console,
+                                       "set ANCHOR_PASSWORD, or use a token"));
   return {};
 }
 

@@ -140,15 +140,14 @@ std::expected<std::string, Failure> ask_password(const std::string& prompt, cons
 }
 
 std::expected<std::string, Failure> read_password_file(const std::string& path, Console& console) {
-  const auto text = read_input(path, console);
-  if (!text) return std::unexpected(text.error());
+  const auto text = TRY(read_input(path, console));
   const auto invalid = [&](const char* cause) {
     return std::unexpected(Failure{ExitCode::kLocalFile,
                                    (path == "-" ? "standard input" : path) + " " + cause,
                                    "expected only the password, as one line in UTF-8"});
   };
   constexpr std::string_view kUtf8Mark = "\xef\xbb\xbf";
-  std::string_view line = *text;
+  std::string_view line = text;
   if (line.contains('\0') || !valid_utf8(line)) return invalid("is not in UTF-8");
   if (line.starts_with(kUtf8Mark)) line.remove_prefix(kUtf8Mark.size());
   const std::size_t end = std::min(line.find_first_of("\r\n"), line.size());

@@ -50,7 +50,7 @@ FollowedPrefix::FollowedPrefix(const std::string& prefix, Duration settle_time,
             {.prefix = prefix, .learns_endpoints = true, .changed = [this] { mailbox_.wake(); }}) {}
 
 std::expected<SharedViewState, Failure> FollowedPrefix::load() {
-  if (const auto loaded = view_.reload(); !loaded) return std::unexpected(loaded.error());
+  TRY(view_.reload());
   generation_ = view_.generation();
   if (cluster_ == raft::ClusterId()) cluster_ = view_.cluster();
   return view_.state();

@@ -163,7 +163,7 @@ std::expected<Settings, Failure> settings_of(const ViewState& state, const Varia
                                    "found no settings below " + in_quotes(rules.key_prefix),
                                    "check the prefix with 'anchorctl ls', or add --allow-empty"});
   }
-  if (const auto fits = check_total_size(*settings); !fits) return std::unexpected(fits.error());
+  TRY(check_total_size(*settings));
   return settings;
 }
 

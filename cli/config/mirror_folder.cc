@@ -140,8 +140,7 @@ std::uint64_t MirrorFolder::turns_in(const std::string& path) {
 }
 
 Result<MirrorFolder> MirrorFolder::open(const std::string& path, const MirrorUse& use) {
-  if (const auto expanded = io::check_no_tilde(path); !expanded)
-    return std::unexpected(expanded.error());
+  TRY(io::check_no_tilde(path));
   std::vector<std::string> made;
   auto folder = create(path, use, made);
   if (!folder) remove_empty_folders(made);
@@ -162,21 +161,17 @@ Result<MirrorFolder> MirrorFolder::create(const std::string& path, const MirrorU
     above /= name;
     if (!provide(above)) return failed_at("create", above);
   }
-  auto top = io::File::open(path, O_RDONLY | O_DIRECTORY);
-  if (!top) return std::unexpected(top.error());
-  if (const auto own = current_generation(*top); !own) return std::unexpected(own.error());
+  auto top = TRY(io::File::open(path, O_RDONLY | O_DIRECTORY));
+  TRY(current_generation(top));
   if (!provide(path + "/" + kLive)) return failed_at("write in", path);
-  auto live = open_live(path + "/" + kLive);
-  if (!live) return std::unexpected(live.error());
+  auto live = TRY(open_live(path + "/" + kLive));
   if (!provide(path + "/" + kStore)) return failed_at("write in", path);
-  auto store = io::File::open(path + "/" + kStore, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
-  if (!store) return std::unexpected(store.error());
+  auto store = TRY(io::File::open(path + "/" + kStore, O_RDONLY | O_DIRECTORY | O_NOFOLLOW));
   // A mirror of version 0.5.0 takes no turns, but locks the whole store.
-  if (!store->lock_for_reading())
+  if (!store.lock_for_reading())
     return failure("another 'anchorctl mirror' writes to " + path + "; stop it first");
-  auto lock = MirrorLock::open(store->path(), use);
-  if (!lock) return std::unexpected(lock.error());
-  return MirrorFolder(*std::move(top), *std::move(store), *std::move(live), *std::move(lock));
+  auto lock = TRY(MirrorLock::open(store.path(), use));
+  return MirrorFolder(std::move(top), std::move(store), std::move(live), std::move(lock));
 }
 
 void MirrorFolder::remove_if_unused() const {
@@ -196,11 +191,9 @@ Result<void> MirrorFolder::check_place() const {
 }
 
 Result<MirrorFolder::Linked> MirrorFolder::linked() const {
-  const auto current = current_generation(top_);
-  if (!current) return std::unexpected(current.error());
-  const auto live = linked_number(live_, kDataLink, "..");
-  if (!live) return std::unexpected(live.error());
-  return Linked{*current, *live};
+  const auto current = TRY(current_generation(top_));
+  const auto live = TRY(linked_number(live_, kDataLink, ".."));
+  return Linked{current, live};
 }
 
 bool MirrorFolder::has_files() const {
@@ -227,17 +220,15 @@ std::vector<std::string> MirrorFolder::listed_paths(std::uint64_t number) const 
 }
 
 Result<std::uint64_t> MirrorFolder::publish(const Files& files) const {
-  const auto old = linked();
-  if (!old) return std::unexpected(old.error());
+  const auto old = TRY(linked());
   for (const io::File* folder : {&store_, &live_}) {
-    const auto set = set_folder_mode(*folder, folder_mode_of(lock_.mode()));
-    if (!set) return std::unexpected(set.error());
+    TRY(set_folder_mode(*folder, folder_mode_of(lock_.mode())));
   }
-  std::uint64_t last = std::max(old->current, old->live);
+  std::uint64_t last = std::max(old.current, old.live);
   for (const std::filesystem::path name : names_in(store_))
     last = std::max(last, parse_number(name.stem().string()).value_or(0));
   tidy();
-  auto number = replace(files, *old, last + 1);
+  auto number = replace(files, old, last + 1);
   tidy();
   return number;
 }
@@ -251,7 +242,7 @@ Result<std::uint64_t> MirrorFolder::replace(const Files& files, Linked old,
   const auto in_live = old_live.unchanged_among(files, mode, passed_group(store_));
   if (old.current != 0 && old.current == old.live && in_current.size() == files.size() &&
       in_live.size() == files.size() && listed_paths(old.current).size() == files.size()) {
-    if (const auto named = link_names(files); !named) return std::unexpected(named.error());
+    TRY(link_names(files));
     return old.current;
   }
 
@@ -282,10 +273,9 @@ Result<void> MirrorFolder::write_list(std::uint64_t number, const Files& files) 
   std::string paths;
   for (const auto& [path, value] : files) paths.append(path).push_back('\0');
   const auto list =
-      io::File::open(store_.path() + "/" + list_name(number), O_WRONLY | O_CREAT | O_EXCL);
-  if (!list) return std::unexpected(list.error());
-  Result<void> done = list->write_at(0, as_bytes(paths));
-  if (done) done = list->sync();
+      TRY(io::File::open(store_.path() + "/" + list_name(number), O_WRONLY | O_CREAT | O_EXCL));
+  Result<void> done = list.write_at(0, as_bytes(paths));
+  if (done) done = list.sync();
   return done ? store_.sync() : done;
 }
 
@@ -297,7 +287,7 @@ Result<void> MirrorFolder::link_names(const Files& files) const {
     // `sed -i` and many editors replace the link of a mirrored file. Such edits do not last.
     if (target && !has_entry(live_, data_path(name)))
       return not_made_by_mirror(live_.path() + "/" + name);
-    if (auto set = set_link(live_, name, data_path(name)); !set) return set;
+    TRY(set_link(live_, name, data_path(name)));
   }
   return {};
 }

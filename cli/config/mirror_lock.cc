@@ -21,15 +21,14 @@ constexpr const char* kRunningFile = "/running";
 
 // Opens and locks the file. Returns nullopt if another process keeps it locked for that long.
 Result<std::optional<io::File>> lock_within(Duration time, const std::string& path, int flags) {
-  auto file = io::File::open(path, O_RDWR | O_NOFOLLOW | flags);
-  if (!file) return std::unexpected(file.error());
+  auto file = TRY(io::File::open(path, O_RDWR | O_NOFOLLOW | flags));
   const auto end = std::chrono::steady_clock::now() + time;
-  while (::flock(file->descriptor(), LOCK_EX | LOCK_NB) != 0) {
+  while (::flock(file.descriptor(), LOCK_EX | LOCK_NB) != 0) {
     if (errno != EWOULDBLOCK) return failed_at("lock", path);
     if (std::chrono::steady_clock::now() >= end) return std::nullopt;
     std::this_thread::sleep_for(10ms);
   }
-  return *std::move(file);
+  return file;
 }
 
 // Returns an empty text if the file cannot be read.
@@ -39,7 +38,7 @@ std::string text_of(const std::string& path) {
 
 // Writes in place, which usually works on a full disk too.
 Result<void> overwrite(const io::File& file, const std::string& text) {
-  if (auto written = file.write_at(0, as_bytes(text)); !written) return written;
+  TRY(file.write_at(0, as_bytes(text)));
   if (::ftruncate(file.descriptor(), static_cast<off_t>(text.size())) == 0) return {};
   return failed_at("write", file.path());
 }
@@ -51,25 +50,21 @@ std::uint64_t MirrorLock::turns_in(const std::string& folder) {
 }
 
 Result<MirrorLock> MirrorLock::open(const std::string& folder, const MirrorUse& use) {
-  const auto created = io::File::open(folder + kLockFile, O_RDWR | O_CREAT | O_NOFOLLOW);
-  if (!created) return std::unexpected(created.error());
+  TRY(io::File::open(folder + kLockFile, O_RDWR | O_CREAT | O_NOFOLLOW));
   MirrorLock lock(folder);
   lock.mode_ = use.mode.value_or(io::kOwnerOnly);
-  const auto turn = lock.take_turn();
-  if (!turn) return std::unexpected(turn.error());
-  const auto entered = use.once ? lock.join_running(use) : lock.begin_running(use);
-  if (!entered) return std::unexpected(entered.error());
+  const Turn turn = TRY(lock.take_turn());
+  TRY(use.once ? lock.join_running(use) : lock.begin_running(use));
   return lock;
 }
 
 Result<void> MirrorLock::begin_running(const MirrorUse& use) {
   // has_running_mirror() in another process holds the lock for a moment.
-  auto locked = lock_within(1s, folder_ + kRunningFile, O_CREAT);
-  if (!locked) return std::unexpected(locked.error());
-  if (!*locked) return failure("another 'anchorctl mirror' runs in " + folder_ + "; stop it first");
+  auto locked = TRY(lock_within(1s, folder_ + kRunningFile, O_CREAT));
+  if (!locked) return failure("another 'anchorctl mirror' runs in " + folder_ + "; stop it first");
   std::ostringstream record;
   record << ::geteuid() << ' ' << std::oct << mode_ << ' ' << use.prefix;
-  return overwrite(running_.emplace(**std::move(locked)), record.str());
+  return overwrite(running_.emplace(*std::move(locked)), record.str());
 }
 
 Result<void> MirrorLock::join_running(const MirrorUse& use) {
@@ -93,17 +88,15 @@ bool MirrorLock::has_running_mirror() const {
 }
 
 Result<MirrorLock::Turn> MirrorLock::take_turn() const {
-  auto locked = lock_within(std::chrono::minutes(1), folder_ + kLockFile, 0);
-  if (!locked) return std::unexpected(locked.error());
-  if (*locked) return **std::move(locked);
+  auto locked = TRY(lock_within(std::chrono::minutes(1), folder_ + kLockFile, 0));
+  if (locked) return *std::move(locked);
   return failure("another 'anchorctl mirror' has been writing in " + folder_ +
                  " for a minute; check whether it is stopped");
 }
 
 Result<std::uint64_t> MirrorLock::count(const Turn& turn) const {
   const std::uint64_t number = turns() + 1;
-  const auto written = overwrite(turn, std::to_string(number));
-  if (!written) return std::unexpected(written.error());
+  TRY(overwrite(turn, std::to_string(number)));
   return number;
 }
 

@@ -56,9 +56,8 @@ Registration::~Registration() {
 std::expected<void, Failure> Registration::grant(Client& client, const std::stop_token& stop) {
   HttpRequestOut request = lease_grant(ttl_);
   request.stop = stop;
-  const auto granted = ask_json(client, std::move(request));
-  if (!granted) return std::unexpected(granted.error());
-  lease_ = number_in(*granted, "id");
+  const auto granted = TRY(ask_json(client, std::move(request)));
+  lease_ = number_in(granted, "id");
   if (lease_ == 0) return std::unexpected(foreign_reply("lease"));
   return {};
 }
@@ -79,15 +78,14 @@ std::expected<void, Failure> Registration::take_over(Client& client, const std::
     const auto found = get_key(client, key, {});
     if (!found && found.error().code == ExitCode::kNotFound) continue;
     if (!found) return std::unexpected(found.error());
-    const auto earlier = key_value(key, *found);
-    if (!earlier) return std::unexpected(earlier.error());
-    if (number_in(*earlier, "lease") == 0) {
+    const auto earlier = TRY(key_value(key, *found));
+    if (number_in(earlier, "lease") == 0) {
       return std::unexpected(Failure{
           ExitCode::kConditionFailed, "the key " + in_quotes(key) + " exists without a lease",
           "it would be lost when the command ends; delete it, or register another key"});
     }
-    taken_over_[key] = {found->body, number_in(*earlier, "lease")};
-    condition = {.if_revision = number_in(*earlier, "mod_revision")};
+    taken_over_[key] = {found->body, number_in(earlier, "lease")};
+    condition = {.if_revision = number_in(earlier, "mod_revision")};
   }
 }
 
@@ -144,7 +142,7 @@ std::expected<void, Failure> Registration::grant_again(const std::stop_token& st
   taken_over_.clear();
   const raft::ClusterId before = client_.cluster();
   client_.may_follow();
-  if (auto granted = grant(client_, stop); !granted) return granted;
+  TRY(grant(client_, stop));
   if (client_.cluster() == before) return {};
   warnings_.post("registering the keys in cluster " + hex16(client_.cluster().value()) +
                  ", which has taken the place of cluster " + hex16(before.value()));
@@ -167,13 +165,12 @@ std::expected<void, Failure> Registration::renew(const std::stop_token& stop) {
     needs_lease = !renewed;
   }
   if (needs_lease) {
-    if (auto granted = grant_again(stop); !granted) return granted;
+    TRY(grant_again(stop));
   }
   client_.learn_endpoints(std::min<Duration>(ttl_ / 6, 1s));
   const auto lease =
-      ask_json(client_, {.target = "/lease/" + std::to_string(lease_), .stop = stop});
-  if (!lease) return std::unexpected(lease.error());
-  const std::set<std::string> present = keys_of_lease(*lease);
+      TRY(ask_json(client_, {.target = "/lease/" + std::to_string(lease_), .stop = stop}));
+  const std::set<std::string> present = keys_of_lease(lease);
   std::erase_if(foreign_, [&](const std::string& key) { return present.contains(key); });
   for (const auto& [key, value] : keys_) {
     if (present.contains(key) || stop.stop_requested()) continue;

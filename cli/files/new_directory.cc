@@ -42,10 +42,9 @@ std::error_code move_contents(const std::filesystem::path& from, const std::file
 
 Result<void> publish_directory(const std::string& temporary, const std::filesystem::path& path,
                                bool exists) {
-  const auto opened = io::File::open(temporary, O_RDONLY | O_DIRECTORY);
-  if (!opened) return std::unexpected(opened.error());
+  const auto opened = TRY(io::File::open(temporary, O_RDONLY | O_DIRECTORY));
   // One call for the file system is much faster than one for each of many files.
-  if (::syncfs(opened->descriptor()) != 0)
+  if (::syncfs(opened.descriptor()) != 0)
     return std::unexpected(io::system_error("cannot sync " + temporary, errno));
   std::error_code error;
   if (exists) {
@@ -76,7 +75,7 @@ std::expected<void, Failure> check_vacant(const std::string& path) {
 
 std::expected<void, Failure> create_directory_with(const std::string& path,
                                                    const FillDirectory& fill) {
-  if (auto vacant = check_vacant(path); !vacant) return vacant;
+  TRY(check_vacant(path));
   const SignalQueue signals;
   const CheckSignals check_signals = [&]() -> std::expected<void, Failure> {
     if (!signals.ending_signal()) return {};

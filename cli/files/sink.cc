@@ -122,14 +122,12 @@ bool AtomicFile::take_place() {
 }
 
 Result<void> AtomicFile::copy_into_place() {
-  auto file = io::File::open(part_.path(), O_WRONLY | O_CREAT);
-  if (!file) return std::unexpected(file.error());
-  const auto old_size = file->size_bytes();
-  if (!old_size) return std::unexpected(old_size.error());
+  auto file = TRY(io::File::open(part_.path(), O_WRONLY | O_CREAT));
+  const auto old_size = TRY(file.size_bytes());
   // If there is not enough space for the new content, the old content is kept.
-  const int descriptor = file->descriptor();
+  const int descriptor = file.descriptor();
   const auto size = static_cast<off_t>(part_.size_bytes());
-  const auto kept = static_cast<off_t>(*old_size);
+  const auto kept = static_cast<off_t>(old_size);
   int error = size == 0 || ::fallocate(descriptor, 0, 0, size) == 0 ? 0 : errno;
   // Some network file systems cannot reserve space. The C library then writes to each new block.
   if (error == EOPNOTSUPP) {
@@ -144,13 +142,13 @@ Result<void> AtomicFile::copy_into_place() {
   Result<void> written;
   for (std::uint64_t at = 0; written && at < part_.size_bytes(); at += piece.size()) {
     const auto read = part_.file().read_at(at, piece);
-    written = read ? file->write_at(at, ByteView(piece).first(*read))
+    written = read ? file.write_at(at, ByteView(piece).first(*read))
                    : Result<void>(std::unexpected(read.error()));
   }
   if (written && ::ftruncate(descriptor, size) != 0) {
     written = std::unexpected(io::system_error("cannot write " + part_.path(), errno));
   }
-  if (written) written = file->sync();
+  if (written) written = file.sync();
   if (written) return {};
   part_.keep();
   return failure(written.error().message + "; " + part_.temporary_path() +

@@ -95,7 +95,7 @@ Result<void> TextInput::read_piece() {
   raw_.resize(kept + source_.gcount());
   const bool first = !std::exchange(begun_, true);
   if (first) encoding_ = encoding_of_start(raw_);
-  if (Result<void> converted = convert(); !converted) return converted;
+  TRY(convert());
   while (first && piece_.starts_with("\xef\xbb\xbf")) piece_.erase(0, 3);
   record_bytes_ += piece_.size();
   if (!piece_.contains('\0')) return {};
@@ -126,9 +126,8 @@ Result<void> TextInput::convert() {
 }
 
 Result<std::string> read_small_text(const std::string& path) {
-  auto bytes = io::read_small_file(path, 1 << 20);
-  if (!bytes) return bytes;
-  std::istringstream source(*std::move(bytes));
+  auto bytes = TRY(io::read_small_file(path, 1 << 20));
+  std::istringstream source(std::move(bytes));
   TextInput input(source);
   std::string text(std::istreambuf_iterator<char>(&input), {});
   if (input.error()) return failure(path + " is not a text file");

@@ -178,7 +178,7 @@ Result<void> UnpackedInput::read_source() {
 
 Result<void> UnpackedInput::read_piece() {
   if (!decoder_) {
-    if (auto read = read_source(); !read) return read;
+    TRY(read_source());
   }
   if (!decoder_) {
     piece_.swap(raw_);
@@ -187,10 +187,10 @@ Result<void> UnpackedInput::read_piece() {
   piece_.resize(kUnpackedPieceBytes);
   std::span<char> room(piece_);
   while (!room.empty()) {
-    if (auto read = undecoded_.empty() ? read_source() : Result<void>(); !read) return read;
+    TRY(undecoded_.empty() ? read_source() : Result<void>());
     const bool at_end = undecoded_.empty();
     const std::size_t before = room.size();
-    if (auto decoded = decoder_->decode(undecoded_, room); !decoded) return decoded;
+    TRY(decoder_->decode(undecoded_, room));
     if (!at_end || room.size() < before) continue;
     if (!decoder_->complete()) return failure("the compressed data is truncated");
     break;

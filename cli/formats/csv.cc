@@ -39,8 +39,7 @@ Result<CsvRow> read_csv_row(std::streambuf& text, char separator) {
       return failure("text follows a closing quote; write a quote within a field as \"\"");
     } else if (next == '"' && row.back().empty()) {
       quoted = true;
-      if (const auto read = read_quoted_field(text, row.back()); !read)
-        return std::unexpected(read.error());
+      TRY(read_quoted_field(text, row.back()));
     } else {
       row.back() += static_cast<char>(next);
     }
@@ -192,13 +191,12 @@ std::optional<std::string> guard_formula(std::string_view cell) {
 
 Result<void> read_csv(TextInput& text, bool exact, io::KeySet& keys) {
   const std::string_view start = text.peek();
-  const Result<char> separator =
-      start.starts_with("sep=") && start.size() > 4 ? start[4] : find_separator(start);
-  if (!separator) return std::unexpected(separator.error());
+  const char separator =
+      TRY(start.starts_with("sep=") && start.size() > 4 ? start[4] : find_separator(start));
   CsvKeys rows(keys, exact);
   while (text.sgetc() != kEndOfText) {
     const std::uint64_t line = text.line();
-    const Result<CsvRow> row = read_csv_row(text, *separator);
+    const Result<CsvRow> row = read_csv_row(text, separator);
     const Result<void> added = row ? rows.add(*row) : std::unexpected(row.error());
     if (!added) return io::error_at("line " + std::to_string(line), added.error());
     text.end_record();

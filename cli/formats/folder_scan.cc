@@ -67,9 +67,8 @@ Result<std::vector<std::string>> run_git(const fs::path& folder,
                        .input = std::move(input),
                        .output = errors.number()};
   options.command.insert(options.command.end(), words.begin(), words.end());
-  const auto child = ChildProcess::start(options);
-  if (!child) return std::unexpected(child.error());
-  const int code = child->wait().code;
+  const auto child = TRY(ChildProcess::start(options));
+  const int code = child.wait().code;
   if (code <= last_good_code) return records_in(path_of(output), '\0');
   const std::vector<std::string> said = records_in(path_of(errors), '\n');
   return failure(said.empty() ? "exit code " + std::to_string(code) : said.front());
@@ -83,10 +82,9 @@ Result<PathSet> ignored_by_git(const fs::path& folder, const std::vector<std::st
   for (const std::string& path : paths) input += "./" + path + '\0';
   std::vector<std::string> words{"check-ignore", "-z", "--stdin"};
   if (!uses_index) words.emplace_back("--no-index");
-  const auto records = run_git(folder, words, /*last_good_code=*/1, std::move(input));
-  if (!records) return std::unexpected(records.error());
+  const auto records = TRY(run_git(folder, words, /*last_good_code=*/1, std::move(input)));
   PathSet ignored;
-  for (const std::string& record : *records) ignored.insert(record.substr(record.find('/') + 1));
+  for (const std::string& record : records) ignored.insert(record.substr(record.find('/') + 1));
   return ignored;
 }
 
@@ -99,9 +97,8 @@ Result<bool> follows_git(const fs::path& folder) {
   }
   if (top == folder) return true;
   const auto ignored =
-      ignored_by_git(folder.parent_path(), {folder.filename()}, /*uses_index=*/true);
-  if (!ignored) return std::unexpected(ignored.error());
-  return ignored->empty();
+      TRY(ignored_by_git(folder.parent_path(), {folder.filename()}, /*uses_index=*/true));
+  return ignored.empty();
 }
 
 // Recognises what a checkout has in place of a file if a filter of git has not run.
@@ -144,7 +141,7 @@ class CheckoutScanner {
       if (!ignored) return git_failed(ignored.error());
       std::vector<std::string> deeper;
       for (const std::string& path : paths) {
-        if (auto judged = judge(path, ignored->contains(path), deeper); !judged) return judged;
+        TRY(judge(path, ignored->contains(path), deeper));
       }
       paths = std::move(deeper);
     }
@@ -164,9 +161,8 @@ class CheckoutScanner {
 
   Result<void> read_index() {
     const auto records =
-        run_git(folder_, {"ls-files", "-z", "-t", "--stage"}, /*last_good_code=*/0);
-    if (!records) return std::unexpected(records.error());
-    for (const std::string& record : *records) {
+        TRY(run_git(folder_, {"ls-files", "-z", "-t", "--stage"}, /*last_good_code=*/0));
+    for (const std::string& record : records) {
       // "TAG MODE OBJECT STAGE\tPATH"
       const std::size_t tab = record.find('\t');
       if (tab == std::string::npos || tab < 2) return failure("its answer has an unknown form");
@@ -264,8 +260,7 @@ Result<FolderScan> scan_folder(const std::string& folder, const ScanRules& rules
     }
     scan.left_out.emplace(kExportListName, LeftOut::kExportList);
   }
-  const Result<void> scanned = CheckoutScanner(top, "", rules, exported, scan).run();
-  if (!scanned) return std::unexpected(scanned.error());
+  TRY(CheckoutScanner(top, "", rules, exported, scan).run());
   return scan;
 }
 

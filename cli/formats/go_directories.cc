@@ -68,11 +68,10 @@ Result<GoLog> read_go_log(const GoFiles& files, io::KeySet& keys) {
   bool obsolete = false;
   Result<void> read = files.database.for_each(
       "logs", [&](std::string_view key, std::string_view value) -> Result<void> {
-        const auto fields = io::read_protobuf(value);
-        if (!fields) return std::unexpected(fields.error());
-        const std::uint64_t index = fields->numbers[1];
+        const auto fields = TRY(io::read_protobuf(value));
+        const std::uint64_t index = fields.numbers[1];
         const GoEntry entry{
-            .term = fields->numbers[2], .type = fields->numbers[3], .data = fields->bytes[4]};
+            .term = fields.numbers[2], .type = fields.numbers[3], .data = fields.bytes[4]};
         if (index != io::big_endian_number(key))
           return failure("a record is damaged: its index differs from its key");
         obsolete |= index > log.base && entry.term < log.base_term;
@@ -103,9 +102,8 @@ class GoVoters {
 
   Result<void> read_entry(std::string_view data) {
     const auto read = io::read_protobuf(data, [&](std::string_view bytes) -> Result<void> {
-      const auto server = io::read_protobuf(bytes);
-      if (!server) return std::unexpected(server.error());
-      if (server->numbers[3] != 0) add(server->bytes[1], server->bytes[2]);
+      const auto server = TRY(io::read_protobuf(bytes));
+      if (server.numbers[3] != 0) add(server.bytes[1], server.bytes[2]);
       return {};
     });
     return read ? Result<void>() : std::unexpected(read.error());

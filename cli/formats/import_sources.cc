@@ -38,9 +38,8 @@ std::filesystem::path database_in(const std::filesystem::path& directory) {
 Result<std::string> format_of(const io::Bolt& database) {
   for (const auto& [bucket, format] : {std::pair("key", "etcd"), std::pair("stable", "anchor-go"),
                                        std::pair("conf", "hashicorp")}) {
-    const Result<bool> found = database.has_bucket(bucket);
-    if (!found) return std::unexpected(found.error());
-    if (*found) return format;
+    const bool found = TRY(database.has_bucket(bucket));
+    if (found) return format;
   }
   return failure("a bbolt database of an unknown program");
 }
@@ -68,11 +67,10 @@ class SourceReader {
     if (format_ == "dir") return read_files(path);
     if (is_directory(path, missing)) return read_directory(path);
     if (is_plain_file(path) && !wants_text()) {
-      const auto bytes = map(path);
-      if (!bytes) return std::unexpected(bytes.error());
-      if (starts_with_frame(*bytes)) return own_data(path);
-      const bool database = !format_.empty() || io::Bolt::recognises(*bytes);
-      if (database && !is_packed(*bytes)) return read_database(path, *bytes);
+      const auto bytes = TRY(map(path));
+      if (starts_with_frame(bytes)) return own_data(path);
+      const bool database = !format_.empty() || io::Bolt::recognises(bytes);
+      if (database && !is_packed(bytes)) return read_database(path, bytes);
       files_.pop_back();
     }
     std::ifstream file(path, std::ios::binary);
@@ -130,17 +128,15 @@ class SourceReader {
   }
 
   Result<std::string_view> map(const std::string& path) {
-    auto file = io::MappedFile::open(path);
-    if (!file) return std::unexpected(file.error());
-    return files_.emplace_back(*std::move(file)).bytes();
+    auto file = TRY(io::MappedFile::open(path));
+    return files_.emplace_back(std::move(file)).bytes();
   }
 
   Result<void> read_files(const std::string& directory) {
     const auto scan =
-        scan_folder(directory, {.all_files = sources_.all_files, .may_be_export = true});
-    if (!scan) return std::unexpected(scan.error());
-    for (const auto& [path, gap] : scan->gaps) keys_.note_gap(describe_gap(path, gap));
-    if (sources_.scanned) sources_.scanned(directory, *scan);
+        TRY(scan_folder(directory, {.all_files = sources_.all_files, .may_be_export = true}));
+    for (const auto& [path, gap] : scan.gaps) keys_.note_gap(describe_gap(path, gap));
+    if (sources_.scanned) sources_.scanned(directory, scan);
     return read_key_files(
         directory,
         [&](std::string_view key, std::string_view value) -> Result<void> {
@@ -150,7 +146,7 @@ class SourceReader {
                          " is a database. Name each server's own directory or file; or use "
                          "--format dir to import files as keys");
         },
-        {.skips = [&](const std::string& path) { return scan->skips(path); }});
+        {.skips = [&](const std::string& path) { return scan.skips(path); }});
   }
 
   Result<void> read_directory(const std::filesystem::path& path) {
@@ -162,30 +158,27 @@ class SourceReader {
       keys_.note_gap(
           "anchor has taken this directory over, and etcd's data in it lacks all later writes");
     }
-    const auto bytes = map(database);
-    if (!bytes) return std::unexpected(bytes.error());
-    if (io::Bolt::recognises(*bytes)) return read_database(database, *bytes);
+    const auto bytes = TRY(map(database));
+    if (io::Bolt::recognises(bytes)) return read_database(database, bytes);
     return failure(database.string() +
                    " is not a bbolt database; if the files are keys, use --format dir");
   }
 
   Result<void> read_database(const std::filesystem::path& path, std::string_view bytes) {
-    const auto database = io::Bolt::open(bytes);
-    if (!database) return std::unexpected(database.error());
-    const auto format = format_of(*database);
-    if (!format) return std::unexpected(format.error());
-    if (!format_.empty() && format_ != *format)
-      return failure("its format is " + *format + ", not " + format_);
-    if (database->lost_meta_page())
+    const auto database = TRY(io::Bolt::open(bytes));
+    const auto format = TRY(format_of(database));
+    if (!format_.empty() && format_ != format)
+      return failure("its format is " + format + ", not " + format_);
+    if (database.lost_meta_page())
       keys_.note_gap(path.string() + ": a meta page is damaged, so the last write may be missing");
-    if (*format == "hashicorp") return read_hashicorp_log(*database, keys_);
-    if (*format == "anchor-go") return add_go_server(path, *database);
+    if (format == "hashicorp") return read_hashicorp_log(database, keys_);
+    if (format == "anchor-go") return add_go_server(path, database);
     if (std::exchange(has_etcd_, true))
       return failure(
           "a second database of etcd could bring back deleted keys; name only one snapshot, or the "
           "last leader's directory");
     const Result<void> verified = io::verify_etcd_file(bytes, keys_);
-    return verified ? io::read_etcd(*database, keys_) : verified;
+    return verified ? io::read_etcd(database, keys_) : verified;
   }
 
   Result<void> add_go_server(const std::filesystem::path& path, const io::Bolt& database) {
@@ -198,9 +191,8 @@ class SourceReader {
                                        std::pair("snapshot.dat", &server.snapshot_data)}) {
       const std::filesystem::path file = path.parent_path() / "snapshots" / name;
       if (!is_plain_file(file)) continue;
-      const auto bytes = map(file);
-      if (!bytes) return std::unexpected(bytes.error());
-      *target = *bytes;
+      const auto bytes = TRY(map(file));
+      *target = bytes;
     }
     go_servers_.push_back(std::move(server));
     return {};

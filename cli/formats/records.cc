@@ -177,11 +177,10 @@ Result<void> read_fields(std::string_view json, const TakeRecord& take) {
 
 Result<Record> read_record(std::string_view bytes, RecordSyntax syntax) {
   Record found;
-  const Result<void> read = read_records(bytes, syntax, 0, [&](Record& record) {
+  TRY(read_records(bytes, syntax, 0, [&](Record& record) {
     std::swap(found, record);
     return Result<void>();
-  });
-  if (!read) return std::unexpected(read.error());
+  }));
   return found;
 }
 

@@ -34,10 +34,8 @@ Result<std::string> encoded_field(const Record& record, const char* name, const 
 }
 
 Result<void> add_api_record(const Record& record, io::KeySet& keys) {
-  const auto key = encoded_field(record, "key", "key_encoding");
-  if (!key) return std::unexpected(key.error());
-  const auto value = encoded_field(record, "value", "encoding");
-  if (!value) return std::unexpected(value.error());
+  const auto key = TRY(encoded_field(record, "key", "key_encoding"));
+  const auto value = TRY(encoded_field(record, "value", "encoding"));
   for (const char* name : {"lease", "ttl_ms"}) {
     if (record.find(name) != nullptr && !record.number(name))
       return failure("the field " + in_quotes(name) + " must be a whole number");
@@ -50,18 +48,16 @@ Result<void> add_api_record(const Record& record, io::KeySet& keys) {
   } else if (lease != 0 || ttl_ms != 0) {
     keys.note_gap("a key has only one of the fields 'lease' and 'ttl_ms'; it will not expire");
   }
-  return keys.add(*key, *value, fields);
+  return keys.add(key, value, fields);
 }
 
 Result<void> add_consul_record(const Record& record, io::KeySet& keys) {
-  const auto key = field_bytes(record, "key", false);
-  if (!key) return std::unexpected(key.error());
+  const auto key = TRY(field_bytes(record, "key", false));
   if (record.number("flags").value_or(0) != 0) keys.note("dropped the Consul flags of a key");
   // Consul's HTTP API has null for an empty value.
-  if (std::get_if<std::nullptr_t>(record.find("value")) != nullptr) return keys.add(*key, "");
-  const auto value = field_bytes(record, "value", true);
-  if (!value) return std::unexpected(value.error());
-  return keys.add(*key, *value);
+  if (std::get_if<std::nullptr_t>(record.find("value")) != nullptr) return keys.add(key, "");
+  const auto value = TRY(field_bytes(record, "value", true));
+  return keys.add(key, value);
 }
 
 // etcd prints keys and values in base64, and leaves out fields that are empty or zero. anchor's own
@@ -107,7 +103,7 @@ Result<void> add_json_record(const Record& record, bool in_array, std::string_vi
   if (record.find("kvs") != nullptr && record.find("key") == nullptr) {
     return failure("this is a whole answer, not a key; pass it through: jq -c '.kvs[]'");
   }
-  if (Result<void> checked = check_field_names(record, keys); !checked) return checked;
+  TRY(check_field_names(record, keys));
   if (format.empty() && in_array != (record.find("flags") != nullptr)) {
     return failure(
         "this may or may not be a record of Consul; use --format consul if the values are in "

@@ -19,9 +19,8 @@ std::expected<Json, Failure> json_of(const HttpReplyIn& reply) {
 }
 
 std::expected<Json, Failure> ask_json(Client& client, HttpRequestOut request) {
-  const auto reply = client.send(std::move(request));
-  if (!reply) return std::unexpected(reply.error());
-  return json_of(*reply);
+  const auto reply = TRY(client.send(std::move(request)));
+  return json_of(reply);
 }
 
 std::expected<std::string, Failure> bytes_in(const Json& object, const char* name,
@@ -48,10 +47,9 @@ std::expected<std::uint64_t, Failure> number_header(const HttpReplyIn& reply,
 }
 
 std::expected<std::map<std::uint64_t, std::uint64_t>, Failure> lease_ttls_ms(Client& client) {
-  const auto answer = ask_json(client, {.target = "/lease"});
-  if (!answer) return std::unexpected(answer.error());
+  const auto answer = TRY(ask_json(client, {.target = "/lease"}));
   std::map<std::uint64_t, std::uint64_t> ttls;
-  for (const Json& lease : list_in(*answer, "leases"))
+  for (const Json& lease : list_in(answer, "leases"))
     ttls[number_in(lease, "id")] = number_in(lease, "ttl_ms");
   return ttls;
 }

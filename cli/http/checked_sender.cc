@@ -78,9 +78,8 @@ std::expected<HttpReplyIn, NoReply> CheckedSender::send(const Probed& probed,
                                                         const HttpTimeouts& timeouts) {
   request.needs_open_connection = !may_connect;
   const Addressee server = know_(probed.endpoint, probed.shown);
-  const auto addressed = server.address(std::move(request));
-  if (!addressed) return std::unexpected(addressed.error());
-  auto answer = server.vet(sender_.exchange(probed.endpoint, *addressed, timeouts));
+  const auto addressed = TRY(server.address(std::move(request)));
+  auto answer = server.vet(sender_.exchange(probed.endpoint, addressed, timeouts));
   if (answer && !may_connect && probed.shown != raft::ClusterId()) connected_ = probed;
   return answer;
 }

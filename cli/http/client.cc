@@ -450,13 +450,11 @@ Reply Client::write_until(HttpRequestOut request, Clock::time_point deadline) {
   if (options_.session_scope) {
     if (!options_.security.has_credentials()) {
       read_status(deadline);
-    } else if (const auto read = read_members(deadline); !read) {
-      return std::unexpected(read.error());
-    }
+    } else
+      TRY(read_members(deadline));
     if (auto reply = write_in_kept_session(request, deadline)) return *std::move(reply);
   }
-  const auto opened = open_session(deadline);
-  if (!opened) return std::unexpected(opened.error());
+  TRY(open_session(deadline));
   if (!session_) return send_until(std::move(request), deadline);
   if (options_.stretches) deadline = Clock::now() + options_.timeout;
   return write_in_session(std::move(request), deadline);
@@ -520,11 +518,10 @@ std::expected<void, Failure> Client::open_session(Clock::time_point deadline) {
     note(failure.cause, "; without a session, writes are not retried");
     return {};
   }
-  const auto json = json_of(*reply);
-  if (!json) return std::unexpected(json.error());
-  const std::uint64_t id = number_in(*json, "id");
+  const auto json = TRY(json_of(*reply));
+  const std::uint64_t id = number_in(json, "id");
   if (id == 0) return std::unexpected(foreign_reply("session"));
-  const Duration ttl = std::chrono::milliseconds(number_in(*json, "ttl_ms"));
+  const Duration ttl = std::chrono::milliseconds(number_in(json, "ttl_ms"));
   session_ =
       WriteSession{.cluster_id = session_scope_, .id = id, .expires = Clock::now() + ttl / 2};
   return {};
@@ -548,9 +545,8 @@ void Client::read_status(Clock::time_point deadline) {
 
 std::expected<void, Failure> Client::read_members(Clock::time_point deadline) {
   leader_known_ = false;
-  const auto reply = send_until({.target = "/members"}, deadline);
-  if (!reply) return std::unexpected(reply.error());
-  const Json answer = json_of(*reply).value_or(Json());
+  const auto reply = TRY(send_until({.target = "/members"}, deadline));
+  const Json answer = json_of(reply).value_or(Json());
   const Json& members = list_in(answer, "members");
   if (options_.endpoints.size() == 1) adopt_endpoints(members);
   const auto state =

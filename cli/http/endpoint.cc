@@ -8,10 +8,9 @@
 namespace anchor::cli {
 
 Result<std::vector<std::string>> parse_endpoints(std::string_view list) {
-  const auto addresses = io::parse_written_addresses(list);
-  if (!addresses) return std::unexpected(addresses.error());
+  const auto addresses = TRY(io::parse_written_addresses(list));
   std::vector<std::string> endpoints;
-  for (const io::HostPort& address : *addresses) {
+  for (const io::HostPort& address : addresses) {
     std::string endpoint = io::to_text(address);
     const auto same = [&](const std::string& other) { return io::same_endpoint(other, endpoint); };
     if (std::ranges::none_of(endpoints, same)) endpoints.push_back(std::move(endpoint));
@@ -36,9 +35,8 @@ Result<EndpointList> parse_endpoint_list(std::string_view list) {
     https = true;
     i += kHttps.size() - 1;
   }
-  auto endpoints = parse_endpoints(without_https);
-  if (!endpoints) return std::unexpected(endpoints.error());
-  return EndpointList{*std::move(endpoints), https};
+  auto endpoints = TRY(parse_endpoints(without_https));
+  return EndpointList{std::move(endpoints), https};
 }
 
 std::string joined(const std::vector<std::string>& endpoints, const std::string& scheme) {

@@ -54,7 +54,7 @@ std::expected<std::optional<Json>, Failure> KeyPages::next() {
     if (!page) return std::unexpected(page.error());
     if (!is_first || ended_ || query_.read.revision) return std::move(page->json);
     ahead_.push_back(std::move(page->text));
-    if (const auto read = read_ahead(); !read) return std::unexpected(read.error());
+    TRY(read_ahead());
   }
   Json page = Json::parse(ahead_.front(), nullptr, /*allow_exceptions=*/false);
   ahead_.pop_front();
@@ -100,22 +100,18 @@ std::expected<KeyPages::Page, Failure> KeyPages::fetch() {
     target.add("consistency", query_.read.consistency);
     target.add("revision", revision_).add("start", start_);
   }
-  auto reply = client_.send({.target = target.text(), .stop = query_.stop});
-  if (!reply) return std::unexpected(reply.error());
-  auto page = json_of(*reply);
-  if (!page) return std::unexpected(page.error());
-  const std::uint64_t revision = number_in(*page, "revision");
-  if (revision == 0 || !page->contains("kvs")) return std::unexpected(foreign_reply("list"));
+  auto reply = TRY(client_.send({.target = target.text(), .stop = query_.stop}));
+  auto page = TRY(json_of(reply));
+  const std::uint64_t revision = number_in(page, "revision");
+  if (revision == 0 || !page.contains("kvs")) return std::unexpected(foreign_reply("list"));
   revision_ = revision;
-  taken_ += list_in(*page, "kvs").size() + list_in(*page, "folders").size();
-  const bool more = page->value("more", Json(false)) == true;
+  taken_ += list_in(page, "kvs").size() + list_in(page, "folders").size();
+  const bool more = page.value("more", Json(false)) == true;
   ended_ = !more || taken_ == query_.limit;
   if (more) {
-    auto start = bytes_in(*page, "next", "next_encoding");
-    if (!start) return std::unexpected(start.error());
-    start_ = *std::move(start);
+    start_ = TRY(bytes_in(page, "next", "next_encoding"));
   }
-  return Page{std::move(reply->body), *std::move(page)};
+  return Page{std::move(reply.body), std::move(page)};
 }
 
 std::expected<Json, Failure> count_keys(Client& client, const std::string& prefix,
@@ -140,25 +136,21 @@ std::expected<Json, Failure> key_value(std::string_view key, const HttpReplyIn& 
   for (const auto& [name, header] :
        {std::pair("create_revision", "Anchor-Create-Revision"), std::pair("mod_revision", "ETag"),
         std::pair("version", "Anchor-Version"), std::pair("lease", "Anchor-Lease")}) {
-    const auto number = number_header(reply, header);
-    if (!number) return std::unexpected(number.error());
-    json[name] = *number;
+    const auto number = TRY(number_header(reply, header));
+    json[name] = number;
   }
   // Only stale reads have this header.
   if (!reply.header("Anchor-Age-Ms")) return json;
-  const auto age = number_header(reply, "Anchor-Age-Ms");
-  if (!age) return std::unexpected(age.error());
-  json["age_ms"] = *age;
+  const auto age = TRY(number_header(reply, "Anchor-Age-Ms"));
+  json["age_ms"] = age;
   return json;
 }
 
 std::expected<anchor::client::KeyValue, Failure> key_value_in(const Json& json) {
-  auto key = bytes_in(json, "key", "key_encoding");
-  if (!key) return std::unexpected(key.error());
-  auto value = json.contains("value") ? bytes_in(json, "value", "encoding") : std::string();
-  if (!value) return std::unexpected(value.error());
-  return anchor::client::KeyValue{.key = *std::move(key),
-                                  .value = *std::move(value),
+  auto key = TRY(bytes_in(json, "key", "key_encoding"));
+  auto value = TRY(json.contains("value") ? bytes_in(json, "value", "encoding") : std::string());
+  return anchor::client::KeyValue{.key = std::move(key),
+                                  .value = std::move(value),
                                   .create_revision = number_in(json, "create_revision"),
                                   .mod_revision = number_in(json, "mod_revision"),
                                   .version = number_in(json, "version"),
@@ -186,9 +178,8 @@ std::expected<HttpReplyIn, Failure> put_with_same_lease(Client& client, std::str
   if (lease == 0) return put_key(client, key, value, options, {});
   auto reply = put_key(client, key, value, options, {.id = lease});
   if (reply || reply.error().code != ExitCode::kNotFound) return reply;
-  const auto left = ask_json(client, {.target = "/lease/" + std::to_string(lease)});
-  if (!left) return std::unexpected(left.error());
-  const Duration ttl = std::chrono::milliseconds(number_in(*left, "remaining_ms"));
+  const auto left = TRY(ask_json(client, {.target = "/lease/" + std::to_string(lease)}));
+  const Duration ttl = std::chrono::milliseconds(number_in(left, "remaining_ms"));
   return put_key(client, key, value, options, {.ttl = std::max(ttl, kv::kLeaseTtlLeast)});
 }
 

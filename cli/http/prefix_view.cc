@@ -31,17 +31,15 @@ std::expected<void, Failure> PrefixView::load(const std::stop_token& stop) {
   ViewState loaded;
   KeyPages pages(client_, {.prefix = options_.prefix, .stop = stop, .reads_all_first = true});
   while (true) {
-    const auto page = pages.next();
-    if (!page) return std::unexpected(page.error());
-    if (!*page) break;
-    loaded.revision = number_in(**page, "revision");
-    for (const Json& element : list_in(**page, "kvs")) {
-      auto item = key_value_in(element);
-      if (!item) return std::unexpected(item.error());
+    const auto page = TRY(pages.next());
+    if (!page) break;
+    loaded.revision = number_in(*page, "revision");
+    for (const Json& element : list_in(*page, "kvs")) {
+      auto item = TRY(key_value_in(element));
       // Unchanged keys stay shared with the earlier states, and so compare as equal below.
-      const auto old = state_.items.find(item->key);
-      const bool is_same = old != state_.items.end() && *old->second == *item;
-      auto shared = is_same ? old->second : std::make_shared<const KeyValue>(*std::move(item));
+      const auto old = state_.items.find(item.key);
+      const bool is_same = old != state_.items.end() && *old->second == item;
+      auto shared = is_same ? old->second : std::make_shared<const KeyValue>(std::move(item));
       loaded.items.emplace_hint(loaded.items.end(), shared->key, shared);
     }
   }
@@ -91,10 +89,9 @@ void PrefixView::run(bool is_loaded, const std::stop_token& stop) {
 std::expected<void, Failure> PrefixView::follow(const std::stop_token& stop) {
   std::vector<Change> changes;
   const auto take = [&](const std::string& type, const Json& event) -> WatchGoesOn {
-    auto item = key_value_in(event);
-    if (!item) return std::unexpected(item.error());
-    Change& change = changes.emplace_back(Change{item->key, nullptr});
-    if (type == "put") change.item = std::make_shared<const KeyValue>(*std::move(item));
+    auto item = TRY(key_value_in(event));
+    Change& change = changes.emplace_back(Change{item.key, nullptr});
+    if (type == "put") change.item = std::make_shared<const KeyValue>(std::move(item));
     return true;
   };
   const auto completed = [&](std::uint64_t revision) {

@@ -365,8 +365,7 @@ Result<std::string> bug_report_text(std::istream& file) {
   std::ptrdiff_t lines = 0;
   for (std::string_view piece = input.peek(); known && !piece.empty(); piece = input.peek()) {
     lines += std::ranges::count(piece, '\n');
-    if (auto fits = check_bug_report_size(text.size() + piece.size(), lines); !fits)
-      return std::unexpected(fits.error());
+    TRY(check_bug_report_size(text.size() + piece.size(), lines));
     text += piece;
     input.skip(piece.size());
     input.end_record();
@@ -382,15 +381,13 @@ Result<std::string> bug_report_text(std::istream& file) {
 
 Result<std::string> bug_report_of(const Evidence& evidence) {
   const std::string text = BugReportWriter().text_of(evidence);
-  if (auto fits = check_bug_report_size(text.size(), std::ranges::count(text, '\n')); !fits)
-    return std::unexpected(fits.error());
+  TRY(check_bug_report_size(text.size(), std::ranges::count(text, '\n')));
   return packed_with_gzip(text);
 }
 
 Result<Evidence> read_bug_report(std::istream& file) {
-  const auto text = bug_report_text(file);
-  if (!text) return std::unexpected(text.error());
-  return BugReportReader().read(*text);
+  const auto text = TRY(bug_report_text(file));
+  return BugReportReader().read(text);
 }
 
 }  // namespace anchor::cli

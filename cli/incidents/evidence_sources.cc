@@ -74,13 +74,12 @@ std::expected<record::Period, Failure> settle_period(const TypedPeriod& typed,
 
 // Narrows the period of records that have ended.
 std::expected<void, Failure> narrow_period(const TypedPeriod& typed, Evidence& evidence) {
-  const auto period = settle_period(typed, evidence.period, io::unix_now_ms());
-  if (!period) return std::unexpected(period.error());
+  const auto period = TRY(settle_period(typed, evidence.period, io::unix_now_ms()));
   if (backup::is_relative_time(typed.since) || backup::is_relative_time(typed.until)) {
     evidence.notes.push_back("durations count back from the end of the records, " +
                              backup::local_time_text(evidence.period.until_ms));
   }
-  evidence.period = *period;
+  evidence.period = period;
   return {};
 }
 
@@ -205,8 +204,7 @@ Result<std::string> checked_report_time(const std::string& text) {
   // Any late date serves to tell a duration from a time, whatever this machine's clock says.
   constexpr std::uint64_t kLateMs = std::uint64_t{UINT32_MAX} * 1000;
   if (backup::parse_typed_time(text + " ago", kLateMs)) return text + " ago";
-  if (auto time = backup::parse_typed_time(text, kLateMs); !time)
-    return std::unexpected(time.error());
+  TRY(backup::parse_typed_time(text, kLateMs));
   return text;
 }
 
@@ -228,11 +226,10 @@ std::expected<Evidence, Failure> evidence_of_servers(const std::vector<RecordSer
     return std::unexpected(failure);
   }
   const std::uint64_t now_ms = servers_now_ms(servers, context, evidence.notes);
-  const auto period = settle_period(wish.period, {0, now_ms}, now_ms);
-  if (!period) return std::unexpected(period.error());
-  evidence.period = *period;
+  const auto period = TRY(settle_period(wish.period, {0, now_ms}, now_ms));
+  evidence.period = period;
   if (constexpr std::uint64_t kUsualMs = 86'400'000; wish.period.since.empty())
-    evidence.period.from_ms = minus_or_zero(period->until_ms, kUsualMs);
+    evidence.period.from_ms = minus_or_zero(period.until_ms, kUsualMs);
   const auto download = [&](const RecordServer& server) {
     return download_record(server, reading_for(wish, evidence.period), context);
   };
@@ -288,8 +285,7 @@ std::expected<Evidence, Failure> evidence_in_file(const std::string& path, const
             ? "write a new file for a shorter period, with --since and --until"
             : "copy the file again, or write a new one with 'anchorctl report --bug-report FILE'"});
   }
-  if (auto narrowed = narrow_period(typed, *evidence); !narrowed)
-    return std::unexpected(narrowed.error());
+  TRY(narrow_period(typed, *evidence));
   return *std::move(evidence);
 }
 

@@ -111,9 +111,8 @@ Result<KeyValue> item_of(const cli::Json& json) {
 
 Result<void> append_items(const cli::Json& json, std::vector<KeyValue>& items) {
   for (const cli::Json& element : cli::list_in(json, "kvs")) {
-    auto item = item_of(element);
-    if (!item) return std::unexpected(item.error());
-    items.push_back(*std::move(item));
+    auto item = TRY(item_of(element));
+    items.push_back(std::move(item));
   }
   return {};
 }

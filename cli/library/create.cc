@@ -26,7 +26,7 @@ Result<void> resolve_file(std::string& path) {
 Result<void> use_token_file(std::string path, cli::Security& security) {
   if (path.empty()) return {};
   if (!security.token.empty()) return invalid("set token or token_file, not both");
-  if (auto resolved = resolve_file(path); !resolved) return resolved;
+  TRY(resolve_file(path));
   const auto token = cli::read_token_file(path);
   if (!token) return invalid(token.error().message);
   security.token = *token;
@@ -58,11 +58,9 @@ Result<Client> Client::create(const Options& options) {
   if (!security.token_is_well_formed()) {
     return invalid("the token contains a space, a newline or another invalid character");
   }
-  const auto valid =
-      check_all({check_duration("timeout", options.timeout, 1ms, std::chrono::hours(24)),
+  TRY(check_all({check_duration("timeout", options.timeout, 1ms, std::chrono::hours(24)),
                  use_token_file(options.token_file, security), resolve_file(security.ca_file),
-                 resolve_file(security.certificate_file), resolve_file(security.key_file)});
-  if (!valid) return std::unexpected(valid.error());
+                 resolve_file(security.certificate_file), resolve_file(security.key_file)}));
   return Client(
       std::make_shared<Pool>(cli::ClientOptions{.endpoints = std::move(list->endpoints),
                                                 .security = std::move(security),

@@ -8,9 +8,8 @@ namespace anchor::client {
 namespace {
 
 Result<cli::ReadOptions> read_options_of(const ReadOptions& options) {
-  const auto valid = check_duration("max_staleness", options.max_staleness.value_or(0ms), 0ms,
-                                    std::chrono::days(366));
-  if (!valid) return std::unexpected(valid.error());
+  TRY(check_duration("max_staleness", options.max_staleness.value_or(0ms), 0ms,
+                     std::chrono::days(366)));
   cli::ReadOptions read{.max_staleness = options.max_staleness,
                         .min_revision = options.min_revision,
                         .revision = options.revision};
@@ -28,10 +27,9 @@ cli::WriteOptions condition_of(std::optional<Revision> revision) {
 
 Result<std::optional<KeyValue>> Client::get(std::string_view key,
                                             const ReadOptions& options) const {
-  if (const auto valid = check_key(key); !valid) return std::unexpected(valid.error());
-  const auto read = read_options_of(options);
-  if (!read) return std::unexpected(read.error());
-  const auto reply = cli::get_key(*pool_->borrow(), key, *read);
+  TRY(check_key(key));
+  const auto read = TRY(read_options_of(options));
+  const auto reply = cli::get_key(*pool_->borrow(), key, read);
   if (!reply && reply.error().server_code == "not_found") return std::nullopt;
   if (!reply) return error_of(reply.error());
   const auto json = cli::key_value(key, *reply);
@@ -40,25 +38,22 @@ Result<std::optional<KeyValue>> Client::get(std::string_view key,
 }
 
 Result<Listing> Client::list(std::string_view prefix, const ListOptions& options) const {
-  const auto valid = check_all(
-      {check_key(prefix, /*is_prefix=*/true), check_key(options.start, /*is_prefix=*/true)});
-  if (!valid) return std::unexpected(valid.error());
+  TRY(check_all(
+      {check_key(prefix, /*is_prefix=*/true), check_key(options.start, /*is_prefix=*/true)}));
   if (options.limit == 0U) return invalid("limit must be at least 1; leave it out for all keys");
-  const auto read = read_options_of(options.read);
-  if (!read) return std::unexpected(read.error());
+  const auto read = TRY(read_options_of(options.read));
   auto client = pool_->borrow();
   cli::KeyPages pages(*client, {.prefix = std::string(prefix),
                                 .start = options.start,
                                 .keys_only = options.keys_only,
                                 .limit = options.limit,
-                                .read = *read});
+                                .read = read});
   Listing listing;
   while (true) {
     const auto page = pages.next();
     if (!page) return error_of(page.error());
     if (!*page) return listing;
-    const auto appended = append_items(**page, listing.items);
-    if (!appended) return std::unexpected(appended.error());
+    TRY(append_items(**page, listing.items));
     listing.revision = cli::number_in(**page, "revision");
     const auto next = cli::bytes_in(**page, "next", "next_encoding");
     listing.next = next ? std::optional(*next) : std::nullopt;
@@ -75,9 +70,8 @@ Result<Revision> Client::revision() const {
 
 Result<Written> Client::put(std::string_view key, std::string_view value,
                             const PutOptions& options) const {
-  const auto valid = check_all(
-      {check_key(key), check_value(value), options.ttl ? check_ttl(*options.ttl) : Result<void>()});
-  if (!valid) return std::unexpected(valid.error());
+  TRY(check_all({check_key(key), check_value(value),
+                 options.ttl ? check_ttl(*options.ttl) : Result<void>()}));
   cli::PutLease lease{.ttl = options.ttl};
   if (options.lease != 0) lease.id = options.lease;
   const auto reply = cli::put_key(*pool_->borrow(pool_->cluster_of(options.lease)), key, value,
@@ -90,7 +84,7 @@ Result<Written> Client::put(std::string_view key, std::string_view value,
 }
 
 Result<Erased> Client::erase(std::string_view key, const EraseOptions& options) const {
-  if (const auto valid = check_key(key); !valid) return std::unexpected(valid.error());
+  TRY(check_key(key));
   const auto reply = cli::erase_key(*pool_->borrow(), key, condition_of(options.if_revision));
   if (!reply) return error_of(reply.error());
   const auto written = cli::number_header(*reply, "Anchor-Revision");
@@ -100,7 +94,7 @@ Result<Erased> Client::erase(std::string_view key, const EraseOptions& options) 
 }
 
 Result<Erased> Client::erase_prefix(std::string_view prefix) const {
-  if (const auto valid = check_key(prefix); !valid) return std::unexpected(valid.error());
+  TRY(check_key(prefix));
   return erased_of(cli::erase_keys(*pool_->borrow(), prefix));
 }
 

@@ -25,7 +25,7 @@ bool KeepAlive::ended() const {
 }
 
 Result<LeaseId> Client::grant_lease(Milliseconds ttl) const {
-  if (const auto valid = check_ttl(ttl); !valid) return std::unexpected(valid.error());
+  TRY(check_ttl(ttl));
   auto client = pool_->borrow();
   const auto json = cli::ask_json(*client, cli::lease_grant(ttl));
   if (!json) return error_of(json.error());
@@ -46,12 +46,11 @@ Result<Milliseconds> Client::renew_lease(LeaseId lease) const {
 
 Result<KeepAlive> Client::keep_alive(LeaseId lease) const {
   const auto sent = cli::BootClock::now();
-  const auto ttl = renew_lease(lease);
-  if (!ttl) return std::unexpected(ttl.error());
+  const auto ttl = TRY(renew_lease(lease));
   auto keeper = std::make_unique<KeepAlive::State>(
       pool_->options(),
       cli::LeaseKeeper::Options{
-          .lease = lease, .ttl = *ttl, .cluster = pool_->cluster_of(lease), .persistent = true});
+          .lease = lease, .ttl = ttl, .cluster = pool_->cluster_of(lease), .persistent = true});
   keeper->renewed(sent);
   if (const auto started = keeper->start(); !started) return error_of(started.error());
   return KeepAlive(std::move(keeper));

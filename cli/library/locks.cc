@@ -47,9 +47,8 @@ Result<void> Lock::unlock() {
 }
 
 Result<Lock> Client::lock(std::string_view name, const LockOptions& options) const {
-  const auto valid = check_all({check_key(name), check_ttl(options.ttl),
-                                check_duration("wait", options.wait, 0ms, std::chrono::hours(1))});
-  if (!valid) return std::unexpected(valid.error());
+  TRY(check_all({check_key(name), check_ttl(options.ttl),
+                 check_duration("wait", options.wait, 0ms, std::chrono::hours(1))}));
   const cli::LockQuery query{
       .name = std::string(name), .ttl = options.ttl, .wait = options.wait, .stop = options.stop};
   auto client = pool_->borrow();

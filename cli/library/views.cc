@@ -30,8 +30,7 @@ std::optional<Error> View::problem() const {
 }
 
 Result<View> Client::view(std::string_view prefix) const {
-  if (const auto valid = check_key(prefix, /*is_prefix=*/true); !valid)
-    return std::unexpected(valid.error());
+  TRY(check_key(prefix, /*is_prefix=*/true));
   auto state = std::make_shared<View::State>(
       pool_->options(), cli::PrefixView::Options{.prefix = std::string(prefix)});
   auto started = state->load();

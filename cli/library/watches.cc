@@ -23,7 +23,7 @@ std::optional<Change> change_of(const std::string& type, const cli::Json& json) 
 
 Result<void> Client::watch(std::string_view key, const WatchOptions& options,
                            const std::function<bool(const Change&)>& take) const {
-  if (auto valid = check_key(key, options.prefix); !valid) return valid;
+  TRY(check_key(key, options.prefix));
   if (!take) return invalid("a watch needs a function that takes the changes");
   // A given revision is one of the cluster that the program uses now.
   const cli::OwnCluster& own = *pool_->options().cluster;

@@ -26,26 +26,23 @@ Result<S3Credentials> keys_in_profile(const AwsConfig& config) {
 // The file may be replaced with renewed keys.
 CredentialSource profile_source(const Environment& environment) {
   const auto fetch = [environment]() -> Result<S3Credentials> {
-    const auto config = AwsConfig::read(environment);
-    if (!config) return std::unexpected(config.error());
-    return keys_in_profile(*config);
+    const auto config = TRY(AwsConfig::read(environment));
+    return keys_in_profile(config);
   };
   return {fetch, 1s};
 }
 
 Result<CredentialSource> web_identity_source(const AwsConfig& config, const S3Settings& settings,
                                              const std::string& token_file) {
-  const auto endpoint = config.endpoint("STS");
-  if (!endpoint) return std::unexpected(endpoint.error());
-  if (endpoint->empty() && !settings.is_at_aws()) {
+  const auto endpoint = TRY(config.endpoint("STS"));
+  if (endpoint.empty() && !settings.is_at_aws()) {
     return failure(
         "the bucket is not at AWS, so name the server that takes the web identity token "
         "with AWS_ENDPOINT_URL_STS");
   }
-  const auto url = service_url("STS", *endpoint, settings.region, settings.uses_fips);
-  if (!url) return std::unexpected(url.error());
+  const auto url = TRY(service_url("STS", endpoint, settings.region, settings.uses_fips));
   const std::string session = config.setting({"AWS_ROLE_SESSION_NAME"}, "role_session_name");
-  WebIdentity identity{.sts_url = *url,
+  WebIdentity identity{.sts_url = url,
                        .ca_file = settings.ca_file,
                        .token_file = config.expanded(token_file),
                        .role_arn = config.setting({"AWS_ROLE_ARN"}, "role_arn"),
@@ -54,10 +51,9 @@ Result<CredentialSource> web_identity_source(const AwsConfig& config, const S3Se
 }
 
 Result<CredentialSource> container_source(const AwsConfig& config, const S3Settings& settings) {
-  const auto url = container_url(config.variable({"AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"}),
-                                 config.variable({"AWS_CONTAINER_CREDENTIALS_FULL_URI"}));
-  if (!url) return std::unexpected(url.error());
-  ContainerRole role{.url = *url,
+  const auto url = TRY(container_url(config.variable({"AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"}),
+                                     config.variable({"AWS_CONTAINER_CREDENTIALS_FULL_URI"})));
+  ContainerRole role{.url = url,
                      .ca_file = settings.ca_file,
                      .token_file = config.variable({"AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"}),
                      .token = config.variable({"AWS_CONTAINER_AUTHORIZATION_TOKEN"})};
@@ -77,27 +73,25 @@ Result<CredentialSource> instance_source(const AwsConfig& config) {
     endpoint = lower_case(mode) == "ipv6" ? "[fd00:ec2::254]" : "169.254.169.254";
   }
   if (!endpoint.contains("://")) endpoint.insert(0, "http://");
-  const auto url = service_url("the instance metadata service", endpoint, "");
-  if (!url) return std::unexpected(url.error());
-  return CredentialSource{[role = InstanceRole{*url}] { return fetch_credentials(role); }};
+  const auto url = TRY(service_url("the instance metadata service", endpoint, ""));
+  return CredentialSource{[role = InstanceRole{url}] { return fetch_credentials(role); }};
 }
 
 }  // namespace
 
 Result<CredentialSource> choose_credential_source(const S3Settings& settings) {
-  const auto config = AwsConfig::read(settings.environment);
-  if (!config) return std::unexpected(config.error());
-  if (settings.asks_for_instance_role) return instance_source(*config);
+  const auto config = TRY(AwsConfig::read(settings.environment));
+  if (settings.asks_for_instance_role) return instance_source(config);
 
-  S3Credentials keys{config->variable({"AWS_ACCESS_KEY_ID"}),
-                     config->variable({"AWS_SECRET_ACCESS_KEY"}),
-                     config->variable({"AWS_SESSION_TOKEN"})};
-  if (keys.key_id.empty() != keys.secret.empty()) return no_s3_credentials(*config);
+  S3Credentials keys{config.variable({"AWS_ACCESS_KEY_ID"}),
+                     config.variable({"AWS_SECRET_ACCESS_KEY"}),
+                     config.variable({"AWS_SESSION_TOKEN"})};
+  if (keys.key_id.empty() != keys.secret.empty()) return no_s3_credentials(config);
   if (!keys.key_id.empty()) return CredentialSource{[keys] { return keys; }};
-  if (keys_in_profile(*config)) {
+  if (keys_in_profile(config)) {
     CredentialSource source = profile_source(settings.environment);
-    if (!config->in_profile("role_arn").empty()) {
-      source.warning = "ignoring role_arn of the AWS profile " + in_quotes(config->profile_name()) +
+    if (!config.in_profile("role_arn").empty()) {
+      source.warning = "ignoring role_arn of the AWS profile " + in_quotes(config.profile_name()) +
                        ": requests act as the user of its keys. Remove role_arn, or replace the "
                        "keys by web_identity_token_file";
     }
@@ -105,20 +99,20 @@ Result<CredentialSource> choose_credential_source(const S3Settings& settings) {
   }
 
   const std::string token_file =
-      config->setting({"AWS_WEB_IDENTITY_TOKEN_FILE"}, "web_identity_token_file");
-  if (!token_file.empty()) return web_identity_source(*config, settings, token_file);
+      config.setting({"AWS_WEB_IDENTITY_TOKEN_FILE"}, "web_identity_token_file");
+  if (!token_file.empty()) return web_identity_source(config, settings, token_file);
   // A later source would act as another identity than the profile names.
   for (const char* key : {"role_arn", "credential_process", "sso_session", "sso_start_url"}) {
-    if (config->in_profile(key).empty()) continue;
-    return failure("no credentials for S3: the profile " + in_quotes(config->profile_name()) +
+    if (config.in_profile(key).empty()) continue;
+    return failure("no credentials for S3: the profile " + in_quotes(config.profile_name()) +
                    " has " + key + ", but only keys and web_identity_token_file are supported");
   }
-  if (lower_case(config->in_profile("credential_source")) == "ec2instancemetadata")
-    return instance_source(*config);
-  const std::string container = config->variable(
+  if (lower_case(config.in_profile("credential_source")) == "ec2instancemetadata")
+    return instance_source(config);
+  const std::string container = config.variable(
       {"AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI"});
-  if (container.empty()) return no_s3_credentials(*config);
-  return container_source(*config, settings);
+  if (container.empty()) return no_s3_credentials(config);
+  return container_source(config, settings);
 }
 
 }  // namespace anchor::cli::backup

@@ -68,7 +68,7 @@ Result<void> sync_folder(const fs::path& folder) {
 
 Result<void> create_folder(const fs::path& folder) {
   if (std::error_code missing; fs::is_directory(folder, missing)) return {};
-  if (auto created = create_folder(folder.parent_path()); !created) return created;
+  TRY(create_folder(folder.parent_path()));
   if (mkdir(folder.c_str(), S_IRWXU) != 0 && errno != EEXIST) return file_failure("create", folder);
   return sync_folder(folder.parent_path());
 }
@@ -94,7 +94,7 @@ class FileUpload final : public ObjectStore::Upload {
   }
 
   Result<void> finish() override {
-    if (auto synced = sync(); !synced) return synced;
+    TRY(sync());
     if (auto closed = part_.file().close(); !closed) return store_failure(closed.error());
     const Result<void> placed = part_.place_if_absent();
     if (!placed && placed.error().error_number != EEXIST) return store_failure(placed.error());
@@ -139,8 +139,7 @@ class DirectoryStore final : public ObjectStore {
     std::error_code error;
     const fs::path path = fs::absolute(location(name), error);
     if (error) return file_failure("create", location(name), error.value());
-    if (auto created = create_folder(path.parent_path()); !created)
-      return std::unexpected(created.error());
+    TRY(create_folder(path.parent_path()));
     auto part = io::StagedFile::create(path, io::StagedFile::part_path(path));
     if (!part) return store_failure(part.error());
     return std::make_unique<FileUpload>(*std::move(part));
@@ -154,12 +153,11 @@ class DirectoryStore final : public ObjectStore {
 
   Result<void> remove_unfinished(const std::string& folder,
                                  const std::function<bool(std::string_view)>& obsolete) override {
-    const auto parts =
-        list_if(folder, SIZE_MAX, [](std::string_view name) { return name.contains(kPartMark); });
-    if (!parts) return std::unexpected(parts.error());
-    for (const Listed& each : *parts) {
+    const auto parts = TRY(
+        list_if(folder, SIZE_MAX, [](std::string_view name) { return name.contains(kPartMark); }));
+    for (const Listed& each : parts) {
       if (!obsolete(each.name.substr(0, each.name.find(kPartMark)))) continue;
-      if (auto removed = remove(folder + each.name); !removed) return removed;
+      TRY(remove(folder + each.name));
     }
     return {};
   }

@@ -28,9 +28,8 @@ Result<std::unique_ptr<ObjectStore>> open_object_store(const std::string& url,
   const std::size_t colon = text.find("://");
   const std::string scheme = colon == std::string::npos ? "" : lower_case(text.substr(0, colon));
   if (scheme == "s3") {
-    auto settings = parse_s3_url(text.substr(colon + 3), environment);
-    if (!settings) return std::unexpected(settings.error());
-    return s3_store(*std::move(settings), patience);
+    auto settings = TRY(parse_s3_url(text.substr(colon + 3), environment));
+    return s3_store(std::move(settings), patience);
   }
   std::string path = text;
   if (scheme == "file") {
@@ -42,7 +41,7 @@ Result<std::unique_ptr<ObjectStore>> open_object_store(const std::string& url,
         "?endpoint=https://HOST:PORT");
   }
   if (path.empty()) return failure("the name of the backup's directory is empty");
-  if (auto plain = io::check_no_tilde(path); !plain) return std::unexpected(plain.error());
+  TRY(io::check_no_tilde(path));
   return directory_store(path);
 }
 

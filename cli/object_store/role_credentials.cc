@@ -106,9 +106,8 @@ Result<std::string> ask_role_service(const RoleRequest& request) {
 
 Result<S3Credentials> ask_for_credentials(const RoleRequest& request,
                                           std::optional<S3Credentials> (*parse)(std::string_view)) {
-  const auto body = ask_role_service(request);
-  if (!body) return std::unexpected(body.error());
-  if (auto credentials = parse(*body)) return *std::move(credentials);
+  const auto body = TRY(ask_role_service(request));
+  if (auto credentials = parse(body)) return *std::move(credentials);
   return role_failure(request, "the answer has no credentials");
 }
 
@@ -130,27 +129,25 @@ bool may_get_plain_http(const std::string& host) {
 }  // namespace
 
 Result<S3Credentials> fetch_credentials(const WebIdentity& identity) {
-  const auto token = read_role_token(identity.token_file);
-  if (!token) return std::unexpected(token.error());
+  const auto token = TRY(read_role_token(identity.token_file));
   std::string form = "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleSessionName=" +
                      io::percent_encoded(identity.session_name) +
-                     "&WebIdentityToken=" + io::percent_encoded(*token);
+                     "&WebIdentityToken=" + io::percent_encoded(token);
   if (!identity.role_arn.empty()) form += "&RoleArn=" + io::percent_encoded(identity.role_arn);
   return ask_for_credentials({.method = "POST",
                               .url = identity.sts_url + "/",
                               .body = form,
                               .ca_file = identity.ca_file,
-                              .secret = *token,
+                              .secret = token,
                               .is_local = false},
                              parse_sts_credentials);
 }
 
 Result<S3Credentials> fetch_credentials(const ContainerRole& role) {
-  const auto token =
-      role.token_file.empty() ? Result<std::string>(role.token) : read_role_token(role.token_file);
-  if (!token) return std::unexpected(token.error());
-  RoleRequest request{.url = role.url, .ca_file = role.ca_file, .secret = *token};
-  if (!token->empty()) request.headers = {"Authorization: " + *token};
+  const auto token = TRY(role.token_file.empty() ? Result<std::string>(role.token)
+                                                 : read_role_token(role.token_file));
+  RoleRequest request{.url = role.url, .ca_file = role.ca_file, .secret = token};
+  if (!token.empty()) request.headers = {"Authorization: " + token};
   return ask_for_credentials(request, parse_json_credentials);
 }
 
@@ -158,9 +155,8 @@ Result<S3Credentials> fetch_credentials(const InstanceRole& role) {
   RoleRequest request{.method = "PUT",
                       .url = role.url + "/latest/api/token",
                       .headers = {"X-aws-ec2-metadata-token-ttl-seconds: 300"}};
-  const auto answer = ask_role_service(request);
-  if (!answer) return std::unexpected(answer.error());
-  const std::string token(trimmed(*answer));
+  const auto answer = TRY(ask_role_service(request));
+  const std::string token(trimmed(answer));
   if (token.empty() || !fits_in_header(token))
     return role_failure(request, "the answer has no token");
   request = {.url = role.url + "/latest/meta-data/iam/security-credentials/",

@@ -118,11 +118,10 @@ Result<std::vector<Listed>> list_s3_pages(S3Requests& requests, const std::strin
       continue;
     }
     pugi::xml_document document;
-    const auto page = requests.check_xml("list", request, reply, "ListBucket", document);
-    if (!page) return std::unexpected(page.error());
-    listing.add_page(*page);
-    if (listing.has_all() || !page->child("IsTruncated").text().as_bool()) return listing.names();
-    if (!places.insert(continue_listing(request, *page, listing)).second) {
+    const auto page = TRY(requests.check_xml("list", request, reply, "ListBucket", document));
+    listing.add_page(page);
+    if (listing.has_all() || !page.child("IsTruncated").text().as_bool()) return listing.names();
+    if (!places.insert(continue_listing(request, page, listing)).second) {
       return failure("cannot list " + requests.location(folder) +
                      ": S3 does not continue the listing");
     }
@@ -138,9 +137,8 @@ Result<std::vector<Listed>> list_s3(S3Requests& requests, const std::string& pre
 
 Result<bool> exists_in_s3(S3Requests& requests, const std::string& key) {
   const std::string folder = key.substr(0, key.rfind('/') + 1);
-  const auto all = list_s3_pages(requests, folder, key, {});
-  if (!all) return std::unexpected(all.error());
-  return std::ranges::any_of(*all, [&](const Listed& each) { return folder + each.name == key; });
+  const auto all = TRY(list_s3_pages(requests, folder, key, {}));
+  return std::ranges::any_of(all, [&](const Listed& each) { return folder + each.name == key; });
 }
 
 std::optional<std::string> listed_key(const pugi::xml_node& page, const std::string& text,

@@ -272,8 +272,7 @@ Result<void> S3Requests::check(const char* action, const S3Request& request,
 Result<pugi::xml_node> S3Requests::check_xml(const char* action, const S3Request& request,
                                              const Result<S3Reply>& reply, const char* root,
                                              pugi::xml_document& document) const {
-  if (auto checked = check(action, request, reply); !checked)
-    return std::unexpected(checked.error());
+  TRY(check(action, request, reply));
   if (document.load_buffer(reply->body.data(), reply->body.size()) &&
       std::string_view(document.document_element().name()).starts_with(root)) {
     return document.document_element();

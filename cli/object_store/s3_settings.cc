@@ -53,10 +53,9 @@ Result<std::string> url_of_bucket(const S3Settings& settings, std::string endpoi
   // AWS's certificate does not cover the name of a bucket with a dot.
   const bool in_path = path_style.empty() ? !endpoint.empty() || settings.bucket.contains('.')
                                           : path_style == "true";
-  auto url = service_url("S3", std::move(endpoint), settings.region, settings.uses_fips);
-  if (!url) return url;
-  if (in_path) return *url + "/" + settings.bucket;
-  return url->insert(url->find("://") + 3, settings.bucket + ".");
+  auto url = TRY(service_url("S3", std::move(endpoint), settings.region, settings.uses_fips));
+  if (in_path) return url + "/" + settings.bucket;
+  return url.insert(url.find("://") + 3, settings.bucket + ".");
 }
 
 Result<void> check_server_side_encryption(const S3Settings& settings) {
@@ -87,8 +86,7 @@ bool S3Settings::is_at_aws() const {
 
 Result<S3Settings> parse_s3_url(std::string_view text, const Environment& environment) {
   const std::string_view path = text.substr(0, text.find('?'));
-  auto given = parse_s3_parameters(text.substr(std::min(path.size() + 1, text.size())));
-  if (!given) return std::unexpected(given.error());
+  auto given = TRY(parse_s3_parameters(text.substr(std::min(path.size() + 1, text.size()))));
   S3Settings settings{.bucket = std::string(path.substr(0, path.find('/'))),
                       .environment = environment};
   if (!is_plain_name(settings.bucket)) {
@@ -101,30 +99,24 @@ Result<S3Settings> parse_s3_url(std::string_view text, const Environment& enviro
     if (folder == "." || folder == "..") return failure("a prefix in S3 cannot contain . or ..");
     if (!folder.empty()) settings.prefix += folder + "/";
   }
-  const auto config = AwsConfig::read(environment);
-  if (!config) return std::unexpected(config.error());
-  settings.asks_for_instance_role = given->contains("credentials");
-  settings.encryption = (*given)["sse"];
-  settings.kms_key_id = (*given)["sse-kms-key-id"];
-  if (const auto valid = check_server_side_encryption(settings); !valid)
-    return std::unexpected(valid.error());
+  const auto config = TRY(AwsConfig::read(environment));
+  settings.asks_for_instance_role = given.contains("credentials");
+  settings.encryption = given["sse"];
+  settings.kms_key_id = given["sse-kms-key-id"];
+  TRY(check_server_side_encryption(settings));
   const std::string fips =
-      lower_case(config->setting({"AWS_USE_FIPS_ENDPOINT"}, "use_fips_endpoint"));
+      lower_case(config.setting({"AWS_USE_FIPS_ENDPOINT"}, "use_fips_endpoint"));
   settings.uses_fips = fips == "true" || fips == "1";
-  settings.ca_file = config->setting({"AWS_CA_BUNDLE"}, "ca_bundle");
-  settings.region = given->contains("region")
-                        ? (*given)["region"]
-                        : config->setting({"AWS_REGION", "AWS_DEFAULT_REGION"}, "region");
+  settings.ca_file = config.setting({"AWS_CA_BUNDLE"}, "ca_bundle");
+  settings.region = given.contains("region")
+                        ? given["region"]
+                        : config.setting({"AWS_REGION", "AWS_DEFAULT_REGION"}, "region");
   if (settings.region.empty()) settings.region = "us-east-1";
   if (!is_plain_name(settings.region))
     return failure(in_quotes(settings.region) + " is not the name of a region");
-  const Result<std::string> endpoint = given->contains("endpoint")
-                                           ? Result<std::string>((*given)["endpoint"])
-                                           : config->endpoint("S3");
-  if (!endpoint) return std::unexpected(endpoint.error());
-  const auto url = url_of_bucket(settings, *endpoint, (*given)["path-style"]);
-  if (!url) return std::unexpected(url.error());
-  settings.bucket_url = *url;
+  const std::string endpoint = TRY(
+      given.contains("endpoint") ? Result<std::string>(given["endpoint"]) : config.endpoint("S3"));
+  settings.bucket_url = TRY(url_of_bucket(settings, endpoint, given["path-style"]));
   return settings;
 }
 

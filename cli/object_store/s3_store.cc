@@ -28,9 +28,8 @@ class S3Creation {
     }
     // An empty object says everything with its name, so it can only replace its equal.
     if (!request.body.empty()) {
-      const Result<bool> exists = exists_in_s3(requests_, request.key);
-      if (!exists) return exists;
-      if (*exists) return false;
+      const bool exists = TRY(exists_in_s3(requests_, request.key));
+      if (exists) return false;
     }
     request.only_if_absent = false;
     Result<bool> created = created_by(request, requests_.send(request));
@@ -41,8 +40,7 @@ class S3Creation {
 
  private:
   Result<bool> created_by(const S3Request& request, const Result<S3Reply>& reply) const {
-    if (auto written = requests_.check("write", request, reply); !written)
-      return std::unexpected(written.error());
+    TRY(requests_.check("write", request, reply));
     return true;
   }
 
@@ -73,7 +71,7 @@ class S3Upload final : public ObjectStore::Upload {
       const std::size_t fitting = kS3PartBytes - part_.size();
       part_ += bytes.substr(0, fitting);
       bytes.remove_prefix(fitting);
-      if (auto sent = send_part(); !sent) return sent;
+      TRY(send_part());
     }
     part_ += bytes;
     return {};
@@ -84,7 +82,7 @@ class S3Upload final : public ObjectStore::Upload {
       const auto created = bucket_.put.send({"PUT", key_, {}, part_});
       return created ? Result<void>() : std::unexpected(created.error());
     }
-    if (auto sent = send_part(); !sent) return sent;
+    TRY(send_part());
     pugi::xml_document document;
     pugi::xml_node root = document.append_child("CompleteMultipartUpload");
     for (std::size_t i = 0; i < tags_.size(); ++i) {
@@ -107,16 +105,15 @@ class S3Upload final : public ObjectStore::Upload {
     if (id_.empty()) {
       const S3Request begin{"POST", key_, {{"uploads", ""}}};
       pugi::xml_document document;
-      const auto begun = requests.check_xml("write", begin, requests.send(begin),
-                                            "InitiateMultipartUpload", document);
-      if (!begun) return std::unexpected(begun.error());
-      id_ = begun->child_value("UploadId");
+      const auto begun = TRY(requests.check_xml("write", begin, requests.send(begin),
+                                                "InitiateMultipartUpload", document));
+      id_ = begun.child_value("UploadId");
       if (id_.empty()) return failure("S3 has not named the upload of " + key_);
     }
     const std::string number = std::to_string(tags_.size() + 1);
     const S3Request put{"PUT", key_, {{"partNumber", number}, {"uploadId", id_}}, part_};
     const auto reply = requests.send(put);
-    if (auto sent = requests.check("write", put, reply); !sent) return sent;
+    TRY(requests.check("write", put, reply));
     tags_.push_back(reply->entity_tag);
     part_.clear();
     return {};
@@ -159,8 +156,7 @@ class S3Store final : public ObjectStore {
     const auto reply = bucket_.requests.send(request);
     if (reply && (reply->is(S3Outcome::kNotImplemented) || reply->is(S3Outcome::kAbsent)))
       return {};
-    if (auto listed = bucket_.requests.check("list the uploads in", request, reply); !listed)
-      return listed;
+    TRY(bucket_.requests.check("list the uploads in", request, reply));
     // A server that ignores the parameter lists objects, and so no uploads.
     pugi::xml_document document;
     document.load_buffer(reply->body.data(), reply->body.size());
@@ -171,7 +167,7 @@ class S3Store final : public ObjectStore {
       const S3Request end{"DELETE", *key, {{"uploadId", upload.child_value("UploadId")}}};
       // Without an id, the request might delete the object.
       if (end.parameters.at("uploadId").empty()) continue;
-      if (auto ended = send_delete("end the upload of", end); !ended) return ended;
+      TRY(send_delete("end the upload of", end));
     }
     return {};
   }
@@ -207,9 +203,8 @@ class S3Store final : public ObjectStore {
 }  // namespace
 
 Result<std::unique_ptr<ObjectStore>> s3_store(S3Settings settings, Duration patience) {
-  auto source = choose_credential_source(settings);
-  if (!source) return std::unexpected(source.error());
-  return std::make_unique<S3Store>(std::move(settings), *std::move(source), patience);
+  auto source = TRY(choose_credential_source(settings));
+  return std::make_unique<S3Store>(std::move(settings), std::move(source), patience);
 }
 
 }  // namespace anchor::cli::backup

@@ -90,8 +90,7 @@ Result<ChildProcess> ChildProcess::start(const ChildOptions& options) {
   const auto failed = [&](int error) {
     return std::unexpected(io::system_error("cannot run '" + command[0] + "'", error));
   };
-  const auto input = options.input ? input_file(*options.input) : Descriptor(-1);
-  if (!input) return std::unexpected(input.error());
+  const auto input = TRY(options.input ? input_file(*options.input) : Descriptor(-1));
   // The child writes to this pipe why it cannot run the program.
   std::array<int, 2> pipe{};
   if (::pipe2(pipe.data(), O_CLOEXEC) != 0) return failed(errno);
@@ -99,7 +98,7 @@ Result<ChildProcess> ChildProcess::start(const ChildOptions& options) {
   const pid_t parent = ::getpid();
   const pid_t pid = ::_Fork();
   if (pid == 0) {
-    prepare_child(options, input->number(), parent);
+    prepare_child(options, input.number(), parent);
     ::execvpe(words.front(), words.data(), environment.data());
     const int error = errno;
     static_cast<void>(!::write(pipe[1], &error, sizeof(error)));

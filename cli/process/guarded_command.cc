@@ -28,22 +28,20 @@ Result<std::pair<Descriptor, Descriptor>> make_connection() {
 
 Result<GuardedCommand> GuardedCommand::start(const ChildOptions& options, Duration grace,
                                              BootClock::time_point end) {
-  auto link = make_connection();
-  if (!link) return std::unexpected(link.error());
-  auto started = make_connection();
-  if (!started) return std::unexpected(started.error());
+  auto link = TRY(make_connection());
+  auto started = TRY(make_connection());
   const pid_t pid = ::fork();
   if (pid < 0) return std::unexpected(io::system_error("cannot start a process", errno));
   if (pid == 0) {
-    link->second = Descriptor(-1);
-    become_guard(options, {grace, end}, link->first.number(), std::move(started->second));
+    link.second = Descriptor(-1);
+    become_guard(options, {grace, end}, link.first.number(), std::move(started.second));
   }
-  GuardedCommand command(pid, std::move(link->second));
-  link->first = Descriptor(-1);
-  started->second = Descriptor(-1);
+  GuardedCommand command(pid, std::move(link.second));
+  link.first = Descriptor(-1);
+  started.second = Descriptor(-1);
   std::array<char, 1024> reason{};
   ssize_t size = 0;
-  while ((size = ::read(started->first.number(), reason.data(), reason.size())) < 0) {
+  while ((size = ::read(started.first.number(), reason.data(), reason.size())) < 0) {
     ANCHOR_ASSERT(errno == EINTR);
   }
   if (size == 0) return command;

@@ -114,8 +114,7 @@ std::expected<CommandEnd, Failure> Wrapper::end() const {
 
 std::expected<int, Failure> Wrapper::run(const ChildOptions& options,
                                          const std::function<void()>& slow) {
-  if (const auto started = start(options, {.grace = 5s}); !started)
-    return std::unexpected(started.error());
+  TRY(start(options, {.grace = 5s}));
   const auto slow_from = SignalRelay::Clock::now() + std::chrono::minutes(1);
   bool is_slow = false;
   while (attend({}, is_slow ? -1 : milliseconds_until(slow_from))) {

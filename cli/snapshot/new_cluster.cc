@@ -65,7 +65,7 @@ void NewCluster::declare_revision_gap(Arguments& arguments) {
 
 Result<void> NewCluster::check() const {
   if (directory.empty()) return failure("the name of the directory is empty");
-  if (auto plain = io::check_no_tilde(directory); !plain) return plain;
+  TRY(io::check_no_tilde(directory));
   if (member.id.empty()) return failure("--id is required");
   const auto address = io::parse_host_port(member.address);
   if (!address) return failure("--advertise is required");

@@ -24,9 +24,8 @@ void add_dropped(const raft::Entry& entry, const storage::Salvaged& data, Droppe
 Argument declare_stop_before(Arguments& arguments, std::optional<raft::Index>& before) {
   const auto parse = [](const std::string& text) -> Result<raft::Index> {
     // The first entry creates the cluster.
-    const auto index = parse_number(text, 2, io::kLastNumber);
-    if (!index) return std::unexpected(index.error());
-    return raft::Index(*index);
+    const auto index = TRY(parse_number(text, 2, io::kLastNumber));
+    return raft::Index(index);
   };
   return arguments.parsed("--before", "INDEX",
                           "drop this entry of a data directory's log, and all later ones", parse,
@@ -42,13 +41,10 @@ Failure beyond_log(raft::Index before, raft::Index last) {
 
 Result<ReplayedDirectory> replay_directory(const std::string& path,
                                            const storage::ReplayStop& stop) {
-  auto member = io::StoppedMember::open(path);
-  if (!member) return std::unexpected(member.error());
-  auto salvaged = storage::salvage(member->stored, member->snapshots, stop);
-  if (!salvaged) return std::unexpected(salvaged.error());
-  if (const auto sound = io::check_values(salvaged->state); !sound)
-    return std::unexpected(sound.error());
-  ReplayedDirectory data{*std::move(salvaged), {}};
+  auto member = TRY(io::StoppedMember::open(path));
+  auto salvaged = TRY(storage::salvage(member.stored, member.snapshots, stop));
+  TRY(io::check_values(salvaged.state));
+  ReplayedDirectory data{std::move(salvaged), {}};
   if (const auto successor = io::read_successor(path)) {
     data.damage.push_back("it was moved away while its server ran, and lacks the later writes" +
                           (successor->empty() ? "" : " in " + *successor));
@@ -60,12 +56,11 @@ Result<ReplayedDirectory> replay_directory(const std::string& path,
                    ": the snapshot already contains all entries up to " +
                    std::to_string(data.snapshot_index.value()));
   }
-  const Result<void> read = storage::read_entries(data, member->stored.records, *stop.before,
-                                                  [&](const raft::Entry& entry) {
-                                                    add_dropped(entry, data, data.dropped);
-                                                    return true;
-                                                  });
-  if (!read) return std::unexpected(read.error());
+  TRY(storage::read_entries(data, member.stored.records, *stop.before,
+                            [&](const raft::Entry& entry) {
+                              add_dropped(entry, data, data.dropped);
+                              return true;
+                            }));
   return data;
 }
 

@@ -60,12 +60,11 @@ Result<Child> Child::start(std::vector<std::string> arguments, const Variables& 
   Descriptor output(pipe[0]);
   const Descriptor input(pipe[1]);
   arguments.insert(arguments.begin(), "/proc/self/exe");
-  auto process = ChildProcess::start({.command = std::move(arguments),
-                                      .variables = variables,
-                                      .no_input = true,
-                                      .output = input.number()});
-  if (!process) return std::unexpected(process.error());
-  return Child(*std::move(process), std::move(output));
+  auto process = TRY(ChildProcess::start({.command = std::move(arguments),
+                                          .variables = variables,
+                                          .no_input = true,
+                                          .output = input.number()}));
+  return Child(std::move(process), std::move(output));
 }
 
 Child::~Child() {

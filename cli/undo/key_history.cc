@@ -12,14 +12,11 @@ namespace {
 
 std::expected<HistoryEntry, Failure> entry_of_event(const std::string& type, const Json& change) {
   if (type == "put") {
-    auto version = Version::of(change);
-    if (!version) return std::unexpected(version.error());
-    return HistoryEntry{*std::move(version)};
+    auto version = TRY(Version::of(change));
+    return HistoryEntry{std::move(version)};
   }
-  auto key = bytes_in(change, "key", "key_encoding");
-  if (!key) return std::unexpected(key.error());
-  return HistoryEntry{{.key = *std::move(key), .revision = number_in(change, "mod_revision")},
-                      true};
+  auto key = TRY(bytes_in(change, "key", "key_encoding"));
+  return HistoryEntry{{.key = std::move(key), .revision = number_in(change, "mod_revision")}, true};
 }
 
 Failure after_newest(std::uint64_t revision) {
@@ -59,19 +56,18 @@ class BackupHistory {
 
   std::expected<void, Failure> replay(const backup::Source::Place& place) {
     const backup::Point from = period_.from.value_or(backup::Point{.revision = 0});
-    auto replay = source_.begin(place, from);
-    if (!replay) return std::unexpected(replay.error());
+    auto replay = TRY(source_.begin(place, from));
     const backup::Replay::Observer observer{selection_.range(),
                                             std::bind_front(&BackupHistory::take_change, this)};
-    Result<void> advanced = replay->advance(from);
+    Result<void> advanced = replay.advance(from);
     if (advanced) {
       const kv::ItemRef first =
-          selection_.is_one_key() ? replay->store().find(selection_.key) : kv::ItemRef();
+          selection_.is_one_key() ? replay.store().find(selection_.key) : kv::ItemRef();
       if (first && first->mod_revision() > shown_) take_({Version::of(*first)});
-      advanced = replay->advance(period_.to, &observer);
+      advanced = replay.advance(period_.to, &observer);
     }
-    shown_ = replay->store().revision();
-    if (advanced) return source_.check_replay(*replay, from.time_ms || period_.to.time_ms);
+    shown_ = replay.store().revision();
+    if (advanced) return source_.check_replay(replay, from.time_ms || period_.to.time_ms);
     return std::unexpected(backup::backup_failure(advanced.error()));
   }
 
@@ -115,23 +111,22 @@ std::expected<void, Failure> history_in_cluster(const Selection& selection, cons
                                                 bool wants_replaced, const Context& context,
                                                 const TakeEntry& take) {
   // Finds the last revision, or checks that it exists.
-  auto last = keys_in_cluster(context.client, {selection.key, Reach::kKey}, period.to.revision);
-  if (!last) return std::unexpected(last.error());
-  if (period.from && period.from->revision > last->revision)
-    return std::unexpected(after_newest(last->revision));
+  auto last =
+      TRY(keys_in_cluster(context.client, {selection.key, Reach::kKey}, period.to.revision));
+  if (period.from && period.from->revision > last.revision)
+    return std::unexpected(after_newest(last.revision));
   std::optional<Version> first;
   const auto show = [&](const HistoryEntry& entry) {
     if (!first) first = entry.version;
     take(entry);
   };
   const auto take_event = [&](const std::string& type, const Json& change) -> WatchGoesOn {
-    auto entry = entry_of_event(type, change);
-    if (!entry) return std::unexpected(entry.error());
+    auto entry = TRY(entry_of_event(type, change));
     if (const auto before = Version::of(change.value("prev", Json()))) {
       if (selection.is_one_key() && !first) show({*before});
-      entry->replaced = *before;
+      entry.replaced = *before;
     }
-    show(*entry);
+    show(entry);
     return true;
   };
   auto followed = follow_changes(context.client,
@@ -139,15 +134,14 @@ std::expected<void, Failure> history_in_cluster(const Selection& selection, cons
                                   .prefix = !selection.is_one_key(),
                                   .previous = wants_replaced || selection.is_one_key(),
                                   .from = period.from ? period.from->revision.value_or(0) + 1 : 0,
-                                  .to = last->revision},
+                                  .to = last.revision},
                                  take_event);
   if (!followed && followed.error().server_code == "compacted")
     followed.error().hint = "give a later revision with --rev, or read a backup with --from URL";
   if (!followed) return followed;
   if (selection.is_one_key() && !first) {
-    const auto unchanged = last->next();
-    if (!unchanged) return std::unexpected(unchanged.error());
-    if (*unchanged) show({**unchanged});
+    const auto unchanged = TRY(last.next());
+    if (unchanged) show({*unchanged});
   }
   context.console.out.flush();
   if (!period.from) note_compacted(selection, first, context);
@@ -157,26 +151,25 @@ std::expected<void, Failure> history_in_cluster(const Selection& selection, cons
 std::expected<void, Failure> history_in_backup(const backup::Source& source,
                                                const Selection& selection, const Period& period,
                                                const Context& context, const TakeEntry& take) {
-  const auto last = source.find(period.to);
-  if (!last) return std::unexpected(last.error());
-  if (period.from && period.from->revision > last->span.end.revision)
-    return std::unexpected(after_newest(last->span.end.revision));
+  const auto last = TRY(source.find(period.to));
+  if (period.from && period.from->revision > last.span.end.revision)
+    return std::unexpected(after_newest(last.span.end.revision));
   for (const backup::Point& point :
        {period.to, period.from.value_or(backup::Point{.revision = 0})}) {
-    if (auto checked = source.check_point(*last, point); !checked) return checked;
+    TRY(source.check_point(last, point));
   }
   for (const backup::Catalog& other : source.catalogs()) {
-    if (&other == last->catalog) break;
+    if (&other == last.catalog) break;
     if (other.snapshots.empty()) continue;
     print_note("the changes of an earlier cluster are not shown", context,
                "add --cluster " + hex16(other.cluster_id.value()) + " for those of that cluster");
   }
   BackupHistory history(source, selection, period, take);
   std::optional<backup::Reached> previous;
-  for (backup::Span& span : last->catalog->spans()) {
-    if (span.last_index > last->span.last_index) break;
+  for (backup::Span& span : last.catalog->spans()) {
+    if (span.last_index > last.span.last_index) break;
     // An old snapshot without a log has no changes.
-    const bool is_last = span.last_index == last->span.last_index;
+    const bool is_last = span.last_index == last.span.last_index;
     if (!is_last && (span.segments.empty() || !history.concerns(span))) continue;
     const backup::SnapshotObject& first = span.snapshots.front();
     std::string gap;
@@ -185,7 +178,7 @@ std::expected<void, Failure> history_in_backup(const backup::Source& source,
             " up to " + std::to_string(first.revision);
     } else {
       const std::string beginning = "the log of cluster " +
-                                    hex16(last->catalog->cluster_id.value()) +
+                                    hex16(last.catalog->cluster_id.value()) +
                                     " is read from revision " + std::to_string(first.revision) +
                                     " on, at " + backup::local_time_text(first.time_ms);
       if (!period.from) {
@@ -196,11 +189,10 @@ std::expected<void, Failure> history_in_backup(const backup::Source& source,
       }
     }
     if (!gap.empty()) {
-      if (auto accepted = source.accept_gap(gap); !accepted) return accepted;
+      TRY(source.accept_gap(gap));
     }
     previous = span.end;
-    if (auto replayed = history.replay({last->catalog, std::move(span)}); !replayed)
-      return replayed;
+    TRY(history.replay({last.catalog, std::move(span)}));
   }
   return {};
 }

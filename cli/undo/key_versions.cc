@@ -16,10 +16,9 @@ class PagedVersions {
 
   // Returns false after the last page.
   std::expected<bool, Failure> turn_page() {
-    auto page = pages_.next();
-    if (!page) return std::unexpected(page.error());
-    if (!*page) return false;
-    page_ = **std::move(page);
+    auto page = TRY(pages_.next());
+    if (!page) return false;
+    page_ = *std::move(page);
     at_ = 0;
     return true;
   }
@@ -27,9 +26,8 @@ class PagedVersions {
 
   std::expected<std::optional<Version>, Failure> next() {
     while (at_ == list_in(page_, "kvs").size()) {
-      const auto turned = turn_page();
-      if (!turned) return std::unexpected(turned.error());
-      if (!*turned) return std::nullopt;
+      const auto turned = TRY(turn_page());
+      if (!turned) return std::nullopt;
     }
     return Version::of(list_in(page_, "kvs")[at_++]);
   }
@@ -142,7 +140,7 @@ std::expected<void, Failure> for_each_difference(const KeysAt& before, const Key
     const bool same = pair.before && pair.after && pair.before->value == pair.after->value &&
                       pair.before->lease == pair.after->lease;
     if (same) continue;
-    if (auto taken = take(std::move(pair)); !taken) return taken;
+    TRY(take(std::move(pair)));
   }
   if (left && right) return {};
   return std::unexpected(left ? right.error() : left.error());

@@ -128,10 +128,9 @@ std::expected<std::uint64_t, Failure> WritePlan::send(std::span<const Write> ste
     return std::unexpected(changed ? changed_meanwhile() : reply.error());
   }
   if (large) return number_header(*reply, "Anchor-Revision");
-  const auto answer = json_of(*reply);
-  if (!answer) return std::unexpected(answer.error());
-  if (answer->value("succeeded", Json()) != true) return std::unexpected(changed_meanwhile());
-  return number_in(*answer, "revision");
+  const auto answer = TRY(json_of(*reply));
+  if (answer.value("succeeded", Json()) != true) return std::unexpected(changed_meanwhile());
+  return number_in(answer, "revision");
 }
 
 std::expected<std::uint64_t, Failure> WritePlan::apply() {

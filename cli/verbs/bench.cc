@@ -193,9 +193,7 @@ void BenchVerb::declare(Arguments& arguments) {
                      given_plan.warmup);
   arguments.add("--ratio", "SHARE", "mixed: share of reads, from 0 to 1 (default 0.5)",
                 [this](const std::string& text) -> Result<void> {
-                  const auto share = parse_share(text);
-                  if (!share) return std::unexpected(share.error());
-                  read_ppm = *share;
+                  read_ppm = TRY(parse_share(text));
                   return {};
                 });
   arguments.consistency(given_plan.consistency);

@@ -48,18 +48,17 @@ Result<void> check_issued(const io::CertificateRequest& request, io::CertifiedKe
                           const io::PemFile& authority) {
   using io::TlsContext;
   issued.certificate.path = "the new certificate";
-  const auto context = TlsContext::create(issued, authority, TlsContext::Expects::kNothing);
-  if (!context) return std::unexpected(context.error());
+  const auto context = TRY(TlsContext::create(issued, authority, TlsContext::Expects::kNothing));
   for (const std::string& host : request.hosts) {
-    if (context->own_certificate_covers(host.starts_with('*') ? "a" + host.substr(1) : host))
+    if (context.own_certificate_covers(host.starts_with('*') ? "a" + host.substr(1) : host))
       continue;
     return failure(in_quotes(host) +
                    " would match no host: '*.' must be followed by at least two labels of letters, "
                    "digits and '-'");
   }
-  return context->verify_own_certificate(request.kind == CertificateKind::kServer
-                                             ? TlsContext::Use::kAsServer
-                                             : TlsContext::Use::kAsClient);
+  return context.verify_own_certificate(request.kind == CertificateKind::kServer
+                                            ? TlsContext::Use::kAsServer
+                                            : TlsContext::Use::kAsClient);
 }
 
 // Creates a key and its certificate.
@@ -79,7 +78,7 @@ struct CertVerb : Verb {
   }
   Result<void> check(const GlobalOptions&) const override {
     if (directory.empty()) return failure("--dir is empty");
-    if (auto plain = io::check_no_tilde(directory); !plain) return plain;
+    TRY(io::check_no_tilde(directory));
     if (lower_case(subject.name) == "ca") return failure("the name 'ca' is reserved for the CA");
     return {};
   }
@@ -196,19 +195,18 @@ struct CertServerVerb final : CertVerb {
     CertVerb::declare(arguments);
   }
   Result<void> check(const GlobalOptions& options) const override {
-    if (auto valid = io::check_server_id(subject.name); !valid) return valid;
+    TRY(io::check_server_id(subject.name));
     if (subject.hosts.empty()) return failure("--host is empty");
     return CertVerb::check(options);
   }
 
   Result<void> add_host(const std::string& text) {
     const std::string any = text.starts_with("*.") ? "*." : "";
-    const auto address = io::parse_written_host(text.substr(any.size()));
-    if (!address) return std::unexpected(address.error());
-    if (io::is_wildcard(address->host)) {
+    const auto address = TRY(io::parse_written_host(text.substr(any.size())));
+    if (io::is_wildcard(address.host)) {
       return failure(in_quotes(text) + " is an address to listen on; name those that clients use");
     }
-    subject.hosts.push_back(any + address->host);
+    subject.hosts.push_back(any + address.host);
     return {};
   }
 };

@@ -369,11 +369,10 @@ std::expected<CommandLine::Invocation, NoVerb> CommandLine::parse(
   });
   ANCHOR_ASSERT(chosen != verbs_.end());
   auto sound = chosen->arguments.take();
-  const auto options = global_options(*chosen->verb);
-  if (!options) return std::unexpected(options.error());
-  if (sound) sound = chosen->verb->check(*options);
+  const auto options = TRY(global_options(*chosen->verb));
+  if (sound) sound = chosen->verb->check(options);
   if (!sound) return std::unexpected(usage_error(command_in(*app_), sound.error().message));
-  return Invocation{*options, *chosen->verb};
+  return Invocation{options, *chosen->verb};
 }
 
 }  // namespace anchor::cli

@@ -33,9 +33,8 @@ std::expected<Json, Failure> ask_for_compression(const Context& context) {
 std::expected<std::vector<std::string>, Failure> excluded_in(const Json& state) {
   std::vector<std::string> prefixes;
   for (const Json& each : list_in(state, "excluded")) {
-    auto prefix = bytes_in(each, "prefix", "prefix_encoding");
-    if (!prefix) return std::unexpected(prefix.error());
-    prefixes.push_back(*std::move(prefix));
+    auto prefix = TRY(bytes_in(each, "prefix", "prefix_encoding"));
+    prefixes.push_back(std::move(prefix));
   }
   return prefixes;
 }
@@ -196,9 +195,8 @@ struct CompressionVerb final : Verb {
           ExitCode::kDenied, "changing the excluded prefixes needs the 'operate' permission",
           "'anchorctl whoami' shows your permissions"});
     }
-    auto prefixes = excluded_in(before);
-    if (!prefixes) return std::unexpected(prefixes.error());
-    if (include && std::erase(*prefixes, *include) == 0) {
+    auto prefixes = TRY(excluded_in(before));
+    if (include && std::erase(prefixes, *include) == 0) {
       return std::unexpected(Failure{ExitCode::kNotFound,
                                      "'" + printable(*include) + "' is not an excluded prefix",
                                      "'anchorctl compression' lists them"});
@@ -210,9 +208,9 @@ struct CompressionVerb final : Verb {
       if (include) fields["remove"] = prefix_list({*include});
       return change_access(io::HttpMethod::kPost, "/compression/excluded", fields, context);
     }
-    if (exclude && std::ranges::count(*prefixes, *exclude) == 0) prefixes->push_back(*exclude);
+    if (exclude && std::ranges::count(prefixes, *exclude) == 0) prefixes.push_back(*exclude);
     return change_access(io::HttpMethod::kPut, "/compression/excluded",
-                         {{"excluded", prefix_list(*prefixes)}}, context);
+                         {{"excluded", prefix_list(prefixes)}}, context);
   }
 
   std::optional<std::string> exclude;

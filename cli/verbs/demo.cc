@@ -158,16 +158,13 @@ class DemoCluster {
 Result<DemoCluster> DemoCluster::start(std::size_t size) {
   const auto program = io::find_program("anchor");
   if (!program) return failure("cannot find the program 'anchor' beside anchorctl or in PATH");
-  auto directory = TemporaryDirectory::create("anchor-demo");
-  if (!directory) return std::unexpected(directory.error());
-  DemoCluster cluster(*std::move(directory));
+  auto directory = TRY(TemporaryDirectory::create("anchor-demo"));
+  DemoCluster cluster(std::move(directory));
   for (std::size_t i = 1; i <= size; ++i) {
     cluster.servers_.push_back({.id = "node" + std::to_string(i), .peer_port{}, .http_port{}});
   }
   for (Server& server : cluster.servers_) {
-    if (const auto started = cluster.start(*program, server); !started) {
-      return std::unexpected(started.error());
-    }
+    TRY(cluster.start(*program, server));
   }
   return cluster;
 }
@@ -194,11 +191,9 @@ Result<void> DemoCluster::start(const std::string& program, Server& server) {
     command.insert(command.end(),
                    {"--bootstrap-expect", std::to_string(servers_.size()), "--peers", peers});
   }
-  const auto log = io::File::open(log_path(server), O_WRONLY | O_CREAT | O_APPEND);
-  if (!log) return std::unexpected(log.error());
-  auto process = ChildProcess::start_bound(std::move(command), log->descriptor());
-  if (!process) return std::unexpected(process.error());
-  server.process.emplace(*std::move(process));
+  const auto log = TRY(io::File::open(log_path(server), O_WRONLY | O_CREAT | O_APPEND));
+  auto process = TRY(ChildProcess::start_bound(std::move(command), log.descriptor()));
+  server.process.emplace(std::move(process));
   return {};
 }
 

@@ -159,16 +159,14 @@ struct EditVerb final : Verb {
 };
 
 std::expected<EditVerb::Found, Failure> EditVerb::read_key(Client& client) const {
-  const auto keys = undo::keys_in_cluster(client, {key, undo::Reach::kKey}, std::nullopt);
-  if (!keys) return std::unexpected(keys.error());
-  return keys->next();
+  const auto keys = TRY(undo::keys_in_cluster(client, {key, undo::Reach::kKey}, std::nullopt));
+  return keys.next();
 }
 
 std::expected<std::string, Failure> EditVerb::edit(const Draft& draft, const std::string& original,
                                                    const Context& context) const {
   while (true) {
-    if (const auto ran = run_editor(draft, context.options.environment); !ran)
-      return std::unexpected(ran.error());
+    TRY(run_editor(draft, context.options.environment));
     auto text = draft.read(context.console);
     if (!text || yes || *text == original) return text;
     const auto broken = is_json_document(original) ? json_problem(*text) : std::nullopt;
@@ -191,12 +189,11 @@ std::expected<std::uint64_t, Failure> EditVerb::write(const Found& original,
   WriteOptions options{.if_absent = !original, .large = text.size() > kv::kValueBytes};
   if (original) options.if_revision = original->revision;
   const auto reply =
-      put_with_same_lease(context.client, key, text, options, original ? original->lease : 0);
-  if (!reply) return std::unexpected(reply.error());
-  const std::uint64_t lease = number_header(*reply, "Anchor-Lease").value_or(0);
+      TRY(put_with_same_lease(context.client, key, text, options, original ? original->lease : 0));
+  const std::uint64_t lease = number_header(reply, "Anchor-Lease").value_or(0);
   if (original && lease != original->lease)
     print_warning(describe_new_lease(original->lease, lease), context);
-  return number_header(*reply, "Anchor-Revision");
+  return number_header(reply, "Anchor-Revision");
 }
 
 VerbResult EditVerb::keep(const Draft& draft, const Found& original, Failure failure,

@@ -22,10 +22,9 @@ class EventLister {
   // continues after them repeats nothing.
   std::expected<EventList, Failure> list() && {
     if (wish_.since_ms) add_recorded(*wish_.since_ms);
-    const auto recent = get(Target("/events").add("from", wish_.from).text());
-    if (!recent) return std::unexpected(recent.error());
-    if (!recent->contains("events")) return std::unexpected(foreign_reply("events"));
-    const auto& events = list_in(*recent, "events");
+    const auto recent = TRY(get(Target("/events").add("from", wish_.from).text()));
+    if (!recent.contains("events")) return std::unexpected(foreign_reply("events"));
+    const auto& events = list_in(recent, "events");
     const std::uint64_t first_id = events.empty() ? 0 : number_in(events.front(), "id");
     // Ids begin far above 1, which therefore asks for all that a server has.
     if (wish_.from > 1 && first_id > wish_.from)
@@ -46,9 +45,8 @@ class EventLister {
     const HttpRequestOut request{.target = target, .headers = {"Accept: application/json"}};
     const Duration timeout = context_.options.timeout;
     auto answer = context_.client.ask(endpoint_, request, {timeout, timeout});
-    const auto reply = reply_or_failure(judge(endpoint_, request, std::move(answer)));
-    if (!reply) return std::unexpected(reply.error());
-    return json_of(*reply);
+    const auto reply = TRY(reply_or_failure(judge(endpoint_, request, std::move(answer))));
+    return json_of(reply);
   }
 
   // An id alone may repeat after a restart.

@@ -29,8 +29,7 @@ std::expected<storage::Snapshot, Failure> download_state(const Allowance& stale,
                                                          const Context& context) {
   storage::SnapshotReader reader;
   Sink sink([&reader](std::string_view bytes) { return reader.take(as_bytes(bytes)); });
-  const auto downloaded = download_backup(sink, stale, context);
-  if (!downloaded) return std::unexpected(downloaded.error());
+  TRY(download_backup(sink, stale, context));
   auto state = reader.finish();
   if (!state) return std::unexpected(Failure{ExitCode::kFailed, state.error().message});
   if (const auto sound = io::check_values(state->store); !sound)
@@ -73,9 +72,7 @@ class ExportedTtls {
   std::expected<std::uint64_t, Failure> ttl_ms(std::uint64_t lease) {
     if (lease == 0) return 0;
     if (ttls_ms_.empty()) {
-      auto ttls = lease_ttls_ms(client_);
-      if (!ttls) return std::unexpected(ttls.error());
-      ttls_ms_ = *std::move(ttls);
+      ttls_ms_ = TRY(lease_ttls_ms(client_));
     }
     const auto [found, unlisted] = ttls_ms_.try_emplace(lease, 0);
     if (!unlisted) return found->second;
@@ -111,9 +108,8 @@ Exported list_cluster(const KeyPages::Query& query, const Context& context, cons
       const auto value = bytes_in(item, "value", "encoding");
       if (!key || !value) return std::unexpected(foreign_reply("key"));
       const std::uint64_t lease = number_in(item, "lease");
-      const auto ttl_ms = ttls.ttl_ms(lease);
-      if (!ttl_ms) return std::unexpected(ttl_ms.error());
-      if (auto taken = take({*key, *value, lease, *ttl_ms}, all); !taken) return taken;
+      const auto ttl_ms = TRY(ttls.ttl_ms(lease));
+      TRY(take({*key, *value, lease, ttl_ms}, all));
     }
   }
   if (page) return {};
@@ -144,8 +140,7 @@ Exported list_store(const kv::Store& store, const std::string& prefix,
     const auto lease = store.leases().find(item.lease());
     const std::uint64_t ttl_ms = (lease ? lease->ttl : Duration()) / 1ms;
     const kv::PlainValue value(item);
-    if (auto taken = take({item.key(), value.text(), item.lease().value(), ttl_ms}, all); !taken)
-      return taken;
+    TRY(take({item.key(), value.text(), item.lease().value(), ttl_ms}, all));
   }
   return {};
 }
@@ -166,8 +161,7 @@ std::expected<storage::Snapshot, Failure> load_state(const backup::SourceFlags& 
   // A chosen revision or entry is either reached, or refused below.
   if (!data->gap.empty() && !stop.revision && !stop.before) {
     const Failure lack{ExitCode::kLocalFile, path + " lacks later writes: " + data->gap, hint};
-    if (auto accepted = source.stale.accept(lack, context); !accepted)
-      return std::unexpected(accepted.error());
+    TRY(source.stale.accept(lack, context));
   }
   for (const std::string& damage : data->damage) {
     if (damage != data->gap || stop.revision || stop.before) print_note(damage, context);
@@ -245,9 +239,7 @@ struct ExportVerb final : Verb {
       return failure("--format etcd takes --rev only with a backup");
     if (before && !reads_directory())
       return failure("--before requires --from with a server's data directory");
-    if (auto fits = reads_backup() ? Result<void>() : source_flags.check_without_backup({point});
-        !fits)
-      return fits;
+    TRY(reads_backup() ? Result<void>() : source_flags.check_without_backup({point}));
     if (source_flags.url && path != "-" && is_within(path, *source_flags.url))
       return failure("-o must be outside the source, which is only read");
     return io::check_no_tilde(path);
@@ -298,17 +290,14 @@ std::expected<ExportVerb::State, Failure> ExportVerb::load(const Context& contex
   storage::ReplayStop stop{.before = before};
   if (point.revision) stop.revision = kv::Revision(*point.revision);
   if (!reads_backup()) {
-    auto state = load_state(source_flags, stop, context);
-    if (!state) return std::unexpected(state.error());
-    return State(*std::move(state));
+    auto state = TRY(load_state(source_flags, stop, context));
+    return State(std::move(state));
   }
-  const auto source = backup::Source::open(source_flags, context, point);
-  if (!source) return std::unexpected(source.error());
-  auto replay = source->replay_to(point);
-  if (!replay) return std::unexpected(replay.error());
-  print_note("exporting " + backup::describe_state(*replay), context);
-  const storage::SnapshotMeta meta = replay->meta();
-  return State(storage::Snapshot{meta, std::move(*replay).take_store(), {}});
+  const auto source = TRY(backup::Source::open(source_flags, context, point));
+  auto replay = TRY(source.replay_to(point));
+  print_note("exporting " + backup::describe_state(replay), context);
+  const storage::SnapshotMeta meta = replay.meta();
+  return State(storage::Snapshot{meta, std::move(replay).take_store(), {}});
 }
 
 Exported ExportVerb::for_each_key(const State& state, const Context& context,
@@ -328,8 +317,7 @@ Exported ExportVerb::for_each_key(const State& state, const Context& context,
     if (keeps_leases && item.lease != 0 && item.ttl_ms == 0) {
       bar.erase();
       if (without_ttl++ == 0) {
-        if (auto accepted = source_flags.partial.accept(unknown_ttl(item.key), context); !accepted)
-          return accepted;
+        TRY(source_flags.partial.accept(unknown_ttl(item.key), context));
       }
       item.lease = 0;
     }
@@ -350,21 +338,19 @@ Exported ExportVerb::for_each_key(const State& state, const Context& context,
 }
 
 Exported ExportVerb::write_text(const Context& context) const {
-  auto sink = Sink::open(path, is_standard_output(path), context.console);
-  if (!sink) return std::unexpected(sink.error());
-  const auto state = load(context);
-  if (!state) return std::unexpected(state.error());
+  auto sink = TRY(Sink::open(path, is_standard_output(path), context.console));
+  const auto state = TRY(load(context));
   std::string text;
   TextKeyWriter writer({format(), exact}, text);
   const auto flush = [&] {
     if (is_standard_output(path) && context.console.out_is_terminal) {
       text = format() == "csv" ? for_terminal(text) : json_for_terminal(text);
     }
-    Result<void> written = sink->append(text);
+    Result<void> written = sink.append(text);
     text.clear();
     return written;
   };
-  Exported listed = for_each_key(*state, context, [&](const ExportedKey& item) -> Exported {
+  Exported listed = for_each_key(state, context, [&](const ExportedKey& item) -> Exported {
     constexpr std::size_t kBufferBytes = 256 << 10;
     if (const auto added = writer.add(item); !added)
       return std::unexpected(Failure{ExitCode::kFailed, added.error().message});
@@ -375,7 +361,7 @@ Exported ExportVerb::write_text(const Context& context) const {
   if (!listed) return listed;
   writer.finish();
   Result<void> written = flush();
-  if (written) written = sink->finish();
+  if (written) written = sink.finish();
   if (written && writer.guarded_cells() > 0) {
     print_note("cells that a spreadsheet would run got an apostrophe in front: " +
                    grouped(writer.guarded_cells()),
@@ -385,13 +371,12 @@ Exported ExportVerb::write_text(const Context& context) const {
 }
 
 Exported ExportVerb::write_files(const Context& context) const {
-  if (auto vacant = check_vacant(path); !vacant) return vacant;
+  TRY(check_vacant(path));
   // Signals wait while the directory is written, so the source is read first.
-  const auto state = load(context);
-  if (!state) return std::unexpected(state.error());
+  const auto state = TRY(load(context));
   return create_directory_with(
       path, [&](const std::string& directory, const CheckSignals& check_signals) {
-        return for_each_key(*state, context, [&](const ExportedKey& item) {
+        return for_each_key(state, context, [&](const ExportedKey& item) {
           const Result<void> written = write_key_file(directory, item.key, item.value);
           return written ? check_signals() : std::unexpected(unwritable(written.error()));
         });
@@ -401,14 +386,11 @@ Exported ExportVerb::write_files(const Context& context) const {
 Exported ExportVerb::write_database(const Context& context) const {
   if (is_standard_output(path) && context.console.out_is_terminal)
     return std::unexpected(snapshot_on_terminal("give -o FILE"));
-  auto sink = Sink::open(path, is_standard_output(path), context.console);
-  if (!sink) return std::unexpected(sink.error());
-  auto loaded = load(context);
-  if (!loaded) return std::unexpected(loaded.error());
-  if (State& state = *loaded) return export_for_etcd(*std::move(state), *sink, context);
+  auto sink = TRY(Sink::open(path, is_standard_output(path), context.console));
+  auto loaded = TRY(load(context));
+  if (State& state = loaded) return export_for_etcd(*std::move(state), sink, context);
   auto state = download_state(source_flags.stale, context);
-  return state ? export_for_etcd(*std::move(state), *sink, context)
-               : std::unexpected(state.error());
+  return state ? export_for_etcd(*std::move(state), sink, context) : std::unexpected(state.error());
 }
 
 }  // namespace

@@ -20,13 +20,11 @@ std::expected<std::vector<HeldLock>, Failure> held_locks_in(Client& client,
   std::map<std::string, HeldLock, std::less<>> locks;
   KeyPages pages(client, {.prefix = prefix, .keys_only = true});
   while (true) {
-    const auto page = pages.next();
-    if (!page) return std::unexpected(page.error());
-    if (!*page) break;
-    for (const Json& item : list_in(**page, "kvs")) {
-      auto key = bytes_in(item, "key", "key_encoding");
-      if (!key) return std::unexpected(key.error());
-      const auto name = Locks::name_of(*key);
+    const auto page = TRY(pages.next());
+    if (!page) break;
+    for (const Json& item : list_in(*page, "kvs")) {
+      auto key = TRY(bytes_in(item, "key", "key_encoding"));
+      const auto name = Locks::name_of(key);
       const std::uint64_t lease = number_in(item, "lease");
       // A key without a lease has no place in the line.
       if (!name || lease == 0) continue;
@@ -36,7 +34,7 @@ std::expected<std::vector<HeldLock>, Failure> held_locks_in(Client& client,
       if (!added) ++lock.waiting;
       if (!added && lock.token < token) continue;
       lock = {.name = found->first,
-              .key = *std::move(key),
+              .key = std::move(key),
               .token = token,
               .lease = lease,
               .waiting = lock.waiting};
@@ -85,12 +83,11 @@ std::expected<bool, Failure> warn_of_broken_locks(const Written& written, const 
 
 std::expected<void, Failure> confirm_broken_locks(const Written& written, bool yes,
                                                   const Context& context) {
-  const auto breaks = warn_of_broken_locks(written, context);
-  if (!breaks) return std::unexpected(breaks.error());
+  const auto breaks = TRY(warn_of_broken_locks(written, context));
   Console& console = context.console;
   // If standard error is a file, the user would not see the question.
   const bool asks = !yes && console.in_is_terminal && console.error_is_terminal;
-  if (!*breaks || !asks || confirmed("continue?", console)) return {};
+  if (!breaks || !asks || confirmed("continue?", console)) return {};
   return std::unexpected(
       Failure{ExitCode::kFailed, "nothing was changed", "use --yes to skip the question"});
 }

@@ -158,24 +158,19 @@ struct DiffVerb final : Verb {
 
 DiffVerb::Sides DiffVerb::sides_in_cluster(const backup::Point& from,
                                            const Context& context) const {
-  const auto before = undo::keys_in_cluster(context.client, selection(), from.revision);
-  if (!before) return std::unexpected(before.error());
-  const auto after = undo::keys_in_cluster(context.client, selection(), period.to.revision);
-  if (!after) return std::unexpected(after.error());
-  return std::pair(*before, *after);
+  const auto before = TRY(undo::keys_in_cluster(context.client, selection(), from.revision));
+  const auto after = TRY(undo::keys_in_cluster(context.client, selection(), period.to.revision));
+  return std::pair(before, after);
 }
 
 DiffVerb::Sides DiffVerb::sides_in_backup(const backup::Point& from, const Context& context) const {
-  const auto source = backup::Source::open(source_flags, context, period.last_time());
-  if (!source) return std::unexpected(source.error());
-  auto first = source->replay_to(from);
-  if (!first) return std::unexpected(first.error());
-  const undo::KeysAt before = undo::keys_in_store(first->store(), selection());
-  const std::string first_text = backup::describe_state(*first);
-  const auto second = source->replay_to(period.to, *std::move(first));
-  if (!second) return std::unexpected(second.error());
-  print_note("comparing " + first_text + " with " + backup::describe_state(*second), context);
-  return std::pair(before, undo::keys_in_store(second->store(), selection()));
+  const auto source = TRY(backup::Source::open(source_flags, context, period.last_time()));
+  auto first = TRY(source.replay_to(from));
+  const undo::KeysAt before = undo::keys_in_store(first.store(), selection());
+  const std::string first_text = backup::describe_state(first);
+  const auto second = TRY(source.replay_to(period.to, std::move(first)));
+  print_note("comparing " + first_text + " with " + backup::describe_state(second), context);
+  return std::pair(before, undo::keys_in_store(second.store(), selection()));
 }
 
 VerbResult DiffVerb::run(const Context& context) const {

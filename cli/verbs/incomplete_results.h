@@ -22,8 +22,7 @@ inline VerbResult exit_code_for(const std::string& lack, const Allowance& partia
 // Waits until the server that gets the next request has all committed changes. For routes that
 // answer from the server's own state, with or without a quorum.
 inline std::expected<void, Failure> await_current_state(Client& client) {
-  const auto read = client.send({.target = revision_target().text()});
-  if (!read) return std::unexpected(read.error());
+  TRY(client.send({.target = revision_target().text()}));
   return {};
 }
 

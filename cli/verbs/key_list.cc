@@ -15,9 +15,8 @@ std::expected<void, Failure> print_level(const Json& page, const Context& contex
   std::vector<std::pair<std::string, std::uint64_t>> names;  // with the number of a folder's keys
   for (const auto& [list, name] : {std::pair("kvs", "key"), std::pair("folders", "prefix")}) {
     for (const Json& entry : list_in(page, list)) {
-      auto bytes = bytes_in(entry, name, "key_encoding");
-      if (!bytes) return std::unexpected(bytes.error());
-      names.emplace_back(*std::move(bytes), number_in(entry, "count"));
+      auto bytes = TRY(bytes_in(entry, name, "key_encoding"));
+      names.emplace_back(std::move(bytes), number_in(entry, "count"));
     }
   }
   std::ranges::sort(names);
@@ -52,10 +51,9 @@ class ListPrinter {
     if (page.contains("folders")) return print_level(page, context_);
     if (context_.options.format == OutputFormat::kTable) return print_rows(page, context_);
     for (const Json& item : list_in(page, "kvs")) {
-      const auto bytes = item.contains("value") ? bytes_in(item, "value", "encoding")
-                                                : bytes_in(item, "key", "key_encoding");
-      if (!bytes) return std::unexpected(bytes.error());
-      write_data(*bytes, context_.console);
+      const auto bytes = TRY(item.contains("value") ? bytes_in(item, "value", "encoding")
+                                                    : bytes_in(item, "key", "key_encoding"));
+      write_data(bytes, context_.console);
       // Keys may contain newlines, but rarely a zero byte.
       if (!item.contains("value")) out_ << '\0';
     }
@@ -119,14 +117,12 @@ Result<void> check_read_options(const ReadOptions& read) {
 std::expected<void, Failure> print_rows(const Json& page, const Context& context) {
   std::vector<std::vector<Cell>> rows;
   for (const Json& item : list_in(page, "kvs")) {
-    const auto key = bytes_in(item, "key", "key_encoding");
-    if (!key) return std::unexpected(key.error());
+    const auto key = TRY(bytes_in(item, "key", "key_encoding"));
     std::vector<Cell>& row =
-        rows.emplace_back(std::vector<Cell>{{cell_text(*key, context.console)}});
+        rows.emplace_back(std::vector<Cell>{{cell_text(key, context.console)}});
     if (!item.contains("value")) continue;
-    const auto value = bytes_in(item, "value", "encoding");
-    if (!value) return std::unexpected(value.error());
-    row.push_back({cell_text(*value, context.console)});
+    const auto value = TRY(bytes_in(item, "value", "encoding"));
+    row.push_back({cell_text(value, context.console)});
   }
   print_table(rows, context);
   return {};
@@ -137,11 +133,9 @@ std::expected<std::uint64_t, Failure> print_list(const KeyPages::Query& query,
   KeyPages pages(context.client, query);
   ListPrinter printer(context);
   while (true) {
-    const auto page = pages.next();
-    if (!page) return std::unexpected(page.error());
-    if (!*page) break;
-    const auto printed = printer.print(**page);
-    if (!printed) return std::unexpected(printed.error());
+    const auto page = TRY(pages.next());
+    if (!page) break;
+    TRY(printer.print(*page));
     if (!context.console.out) return std::unexpected(output_failed());
   }
   printer.end();

@@ -135,16 +135,13 @@ struct DuVerb final : Verb {
                             /*with_stored_bytes=*/true);
     };
     if (!reads_backup()) {
-      const auto snapshot = load_snapshot(url, context);
-      if (!snapshot) return std::unexpected(snapshot.error());
-      return of(snapshot->store);
+      const auto snapshot = TRY(load_snapshot(url, context));
+      return of(snapshot.store);
     }
-    const auto source = backup::Source::open(source_flags, context);
-    if (!source) return std::unexpected(source.error());
-    auto replay = source->replay_to({});
-    if (!replay) return std::unexpected(replay.error());
-    print_note("counting " + backup::describe_state(*replay), context);
-    return of(std::move(*replay).take_store());
+    const auto source = TRY(backup::Source::open(source_flags, context));
+    auto replay = TRY(source.replay_to({}));
+    print_note("counting " + backup::describe_state(replay), context);
+    return of(std::move(replay).take_store());
   }
 
   kv::UsageQuery query;

@@ -53,12 +53,11 @@ struct LogVerb final : Verb {
 };
 
 Result<std::string> LogVerb::list(const Context& context) const {
-  auto member = io::StoppedMember::open(path);
-  if (!member) return std::unexpected(member.error());
+  auto member = TRY(io::StoppedMember::open(path));
   // Applies no entry, since one may crash the process.
-  const auto log = storage::salvage(member->stored, member->snapshots, {.before = raft::Index()});
-  if (!log) return std::unexpected(log.error());
-  const storage::Salvaged& data = *log;
+  const auto log =
+      TRY(storage::salvage(member.stored, member.snapshots, {.before = raft::Index()}));
+  const storage::Salvaged& data = log;
   for (const std::string& damage : data.damage) print_warning(damage, context);
   print_note(log_extent_text(data), context);
 
@@ -70,7 +69,7 @@ Result<std::string> LogVerb::list(const Context& context) const {
   const raft::Index first(from.value_or(end - std::min(end, left)));
   std::vector<std::vector<Cell>> rows;
   const Result<void> read =
-      storage::read_entries(data, member->stored.records, first, [&](const raft::Entry& entry) {
+      storage::read_entries(data, member.stored.records, first, [&](const raft::Entry& entry) {
         const Json described = log_entry_json(entry, data);
         if (context.options.format == OutputFormat::kJson) {
           print_json(described, context);

@@ -89,9 +89,8 @@ void declare_id(Arguments& arguments, std::string& id) {
 Argument declare_address(Arguments& arguments, const char* name, const char* help,
                          std::string& target) {
   return arguments.add(name, "HOST:PORT", help, [&target](const std::string& text) -> Result<void> {
-    const auto address = io::parse_written_address(text);
-    if (!address) return std::unexpected(address.error());
-    target = io::to_text(*address);
+    const auto address = TRY(io::parse_written_address(text));
+    target = io::to_text(address);
     return {};
   });
 }

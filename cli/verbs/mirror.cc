@@ -71,9 +71,9 @@ class Mirror {
 
   // Returns the exit code of the command.
   std::expected<int, Failure> run_once() {
-    if (const auto loaded = load(); !loaded) return std::unexpected(loaded.error());
-    if (const auto files = wanted_files(); !files) return std::unexpected(files.error());
-    if (const auto opened = open(); !opened) return std::unexpected(opened.error());
+    TRY(load());
+    TRY(wanted_files());
+    TRY(open());
     return deliver();
   }
 
@@ -120,9 +120,7 @@ class Mirror {
   }
 
   std::expected<void, Failure> load() {
-    auto state = keys_.load();
-    if (!state) return std::unexpected(state.error());
-    state_ = *std::move(state);
+    state_ = TRY(keys_.load());
     return {};
   }
 
@@ -147,12 +145,11 @@ class Mirror {
 
   // Writes the files, and runs the command unless it knows them. Returns its exit code.
   std::expected<int, Failure> deliver() {
-    const auto written = write();
-    if (!written) return std::unexpected(written.error());
-    if (written->generation == announced_) return 0;
-    announce(state_->revision, written->files);
+    const auto written = TRY(write());
+    if (written.generation == announced_) return 0;
+    announce(state_->revision, written.files);
     auto code = options_.command.empty() ? 0 : run_command(state_->revision);
-    announced_ = code ? written->generation : 0;
+    announced_ = code ? written.generation : 0;
     return code;
   }
 
@@ -163,16 +160,15 @@ class Mirror {
     const auto turn = folder().lock().take_turn();
     if (!turn) return std::unexpected(folder_failure(turn.error()));
     if (is_overtaken()) {
-      if (const auto loaded = load(); !loaded) return std::unexpected(loaded.error());
+      TRY(load());
     }
     const auto turns = with_room([&] { return folder().lock().count(*turn); });
     if (!turns) return std::unexpected(folder_failure(turns.error()));
     known_turns_ = *turns;
-    const auto files = wanted_files();
-    if (!files) return std::unexpected(files.error());
-    const auto generation = with_room([&] { return folder().publish(*files); });
+    const auto files = TRY(wanted_files());
+    const auto generation = with_room([&] { return folder().publish(files); });
     if (!generation) return std::unexpected(folder_failure(generation.error()));
-    return Written{*generation, files->size()};
+    return Written{*generation, files.size()};
   }
 
   // If the disk is full, deletes the earlier generations and tries again.

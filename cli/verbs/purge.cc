@@ -127,18 +127,16 @@ bool is_kept_only_by_history(const Json& dictionary) {
 // Returns whether any dictionary of the cluster meets the condition.
 std::expected<bool, Failure> any_dictionary(bool (*condition)(const Json&),
                                             const Context& context) {
-  const auto state = ask_json(context.client, {.target = "/compression"});
-  if (!state) return std::unexpected(state.error());
-  return std::ranges::any_of(list_in(*state, "dictionaries"), condition);
+  const auto state = TRY(ask_json(context.client, {.target = "/compression"}));
+  return std::ranges::any_of(list_in(state, "dictionaries"), condition);
 }
 
 // A compaction keeps the changes of its own revision, and only a purge of the leader drops them.
 Done drop_compacted_revision(const Context& context) {
-  const auto list = ask_json(context.client, {.target = "/members"});
-  if (!list) return std::unexpected(list.error());
+  const auto list = TRY(ask_json(context.client, {.target = "/members"}));
   const std::vector<NodeView> views = view_cluster(context);
   std::string error = "no leader answers";
-  for (const Json& member : list_in(*list, "members")) {
+  for (const Json& member : list_in(list, "members")) {
     const NodeView* view = view_of_member(member, views);
     if (view == nullptr || !leads(*view)) continue;
     const Json answer = purge_member(member, view, context);
@@ -151,11 +149,9 @@ Done drop_compacted_revision(const Context& context) {
 }
 
 Done compact_for_dictionaries(const Context& context) {
-  if (const auto compacted = compact_all(context); !compacted)
-    return std::unexpected(compacted.error());
-  const auto kept = any_dictionary(is_kept_only_by_history, context);
-  if (!kept) return std::unexpected(kept.error());
-  return *kept ? drop_compacted_revision(context) : Done();
+  TRY(compact_all(context));
+  const auto kept = TRY(any_dictionary(is_kept_only_by_history, context));
+  return kept ? drop_compacted_revision(context) : Done();
 }
 
 // Fails if the history that a purge keeps needs any dictionary.
@@ -176,9 +172,8 @@ Done await_retired_dictionaries(bool may_compact, const Context& context) {
   constexpr Duration kRewritePatience = 60s;
   std::uint64_t least_left = UINT64_MAX;
   for (Duration waited{}; waited < kRewritePatience; waited += kPause) {
-    const auto state = ask_json(context.client, {.target = "/compression"});
-    if (!state) return std::unexpected(state.error());
-    const auto& dictionaries = list_in(*state, "dictionaries");
+    const auto state = TRY(ask_json(context.client, {.target = "/compression"}));
+    const auto& dictionaries = list_in(state, "dictionaries");
     std::uint64_t left = 0;
     for (const Json& each : dictionaries)
       left += is_retired(each) ? 1 + number_in(each, "values") : 0;
@@ -202,16 +197,14 @@ Done await_retired_dictionaries(bool may_compact, const Context& context) {
 
 // Afterwards, no dictionary has a string that only values had which were deleted before the call.
 Done replace_dictionaries(bool may_compact, const Context& context) {
-  const auto state = ask_json(context.client, {.target = "/compression"});
-  if (!state) return std::unexpected(state.error());
-  if (!is_set_in(*state, "available")) return {};
+  const auto state = TRY(ask_json(context.client, {.target = "/compression"}));
+  if (!is_set_in(state, "available")) return {};
   // Otherwise each attempt would rewrite all values, and leave one more dictionary to the history.
   if (Done checked = may_compact ? Done() : check_kept_history(context); !checked) return checked;
   // Needed also without a dictionary, because the next one could learn from the history.
-  const auto retired = ask_json(
+  TRY(ask_json(
       context.client,
-      {.method = io::HttpMethod::kPost, .target = "/compression/retire", .harmless_twice = true});
-  if (!retired) return std::unexpected(retired.error());
+      {.method = io::HttpMethod::kPost, .target = "/compression/retire", .harmless_twice = true}));
   return await_retired_dictionaries(may_compact, context);
 }
 

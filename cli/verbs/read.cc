@@ -98,9 +98,8 @@ VerbResult GetVerb::print_several(const Context& context) const {
       {"revision", *read.revision}, {"kvs", found}, {"count", found.size()}, {"more", false}};
   if (context.options.format == OutputFormat::kJson) {
     print_json(list, context);
-  } else if (const auto printed = print_rows(list, context); !printed) {
-    return std::unexpected(printed.error());
-  }
+  } else
+    TRY(print_rows(list, context));
   if (missing.empty()) return ExitCode::kOk;
   return std::unexpected(
       Failure{ExitCode::kNotFound, "no such key: " + missing, "'anchorctl ls' lists the keys"});

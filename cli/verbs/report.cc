@@ -100,13 +100,11 @@ std::expected<void, Failure> write_report_files(std::span<const ReportFile> file
   if (files.empty()) return {};
   const auto& [path, bytes] = files.back();
   const bool to_output = is_standard_output(path);
-  auto sink = Sink::open(path, to_output, context.console);
-  if (!sink) return std::unexpected(sink.error());
-  if (const auto written = sink->append(bytes); !written)
+  auto sink = TRY(Sink::open(path, to_output, context.console));
+  if (const auto written = sink.append(bytes); !written)
     return std::unexpected(unwritable(written.error()));
-  if (auto others = write_report_files(files.first(files.size() - 1), context); !others)
-    return others;
-  if (const auto done = sink->finish(); !done) return std::unexpected(unwritable(done.error()));
+  TRY(write_report_files(files.first(files.size() - 1), context));
+  if (const auto done = sink.finish(); !done) return std::unexpected(unwritable(done.error()));
   if (!to_output) print_note("wrote " + path + ", " + monitor::amount(bytes.size()), context);
   return {};
 }

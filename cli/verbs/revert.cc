@@ -137,9 +137,8 @@ bool RevertVerb::is_excluded(std::string_view key) const {
 std::expected<PastKeys, Failure> RevertVerb::past_keys(const Context& context) const {
   if (!undone_revisions.empty()) return keys_before_change(context);
   if (source_flags.url) return keys_in_backup(context);
-  auto keys = undo::keys_in_cluster(context.client, selection(), to.revision);
-  if (!keys) return std::unexpected(keys.error());
-  return PastKeys{*std::move(keys)};
+  auto keys = TRY(undo::keys_in_cluster(context.client, selection(), to.revision));
+  return PastKeys{std::move(keys)};
 }
 
 std::expected<PastKeys, Failure> RevertVerb::keys_before_change(const Context& context) const {
@@ -153,32 +152,28 @@ std::expected<PastKeys, Failure> RevertVerb::keys_before_change(const Context& c
                   "nothing was written; check --endpoints"});
     }
   }
-  auto change = undo::PastChange::read(selection(), undone_revisions, context);
-  if (!change) return std::unexpected(change.error());
-  auto undone = std::make_unique<const undo::PastChange>(*std::move(change));
+  auto change = TRY(undo::PastChange::read(selection(), undone_revisions, context));
+  auto undone = std::make_unique<const undo::PastChange>(std::move(change));
   undo::KeysAt keys = undone->replaced();
   return PastKeys{.keys = std::move(keys), .undone = std::move(undone)};
 }
 
 std::expected<PastKeys, Failure> RevertVerb::keys_in_backup(const Context& context) const {
-  auto source = backup::Source::open(source_flags, context, to);
-  if (!source) return std::unexpected(source.error());
+  auto source = TRY(backup::Source::open(source_flags, context, to));
   const raft::ClusterId running = TRY(running_cluster(context.client));
-  source->prefer(running, to);
-  const auto replay = source->replay_to(to);
-  if (!replay) return std::unexpected(replay.error());
-  if (running != replay->cluster_id() && !source_flags.cluster_id) {
+  source.prefer(running, to);
+  const auto replay = TRY(source.replay_to(to));
+  if (running != replay.cluster_id() && !source_flags.cluster_id) {
     return std::unexpected(
         Failure{ExitCode::kUsage,
-                "the backup has " + backup::describe_state(*replay) +
+                "the backup has " + backup::describe_state(replay) +
                     ", but the endpoints are of cluster " + hex16(running.value()),
                 "to write these values anyway, as after a restore, add --cluster " +
-                    hex16(replay->cluster_id().value())});
+                    hex16(replay.cluster_id().value())});
   }
-  const bool related =
-      running == replay->cluster_id() || is_successor(running, replay->cluster_id());
-  print_note("the values are those of " + backup::describe_state(*replay), context);
-  return PastKeys{undo::keys_in_store(replay->store(), selection()), !related};
+  const bool related = running == replay.cluster_id() || is_successor(running, replay.cluster_id());
+  print_note("the values are those of " + backup::describe_state(replay), context);
+  return PastKeys{undo::keys_in_store(replay.store(), selection()), !related};
 }
 
 void RevertVerb::print_difference(const undo::Difference& difference, Skip skip,
@@ -201,40 +196,36 @@ void RevertVerb::print_difference(const undo::Difference& difference, Skip skip,
 }
 
 std::expected<ShownRevert, Failure> RevertVerb::show_plan(const Context& context) const {
-  const auto past = past_keys(context);
-  if (!past) return std::unexpected(past.error());
-  const undo::PastChange* const undone = past->undone.get();
-  const auto present = undo::keys_in_cluster(context.client, selection(), std::nullopt);
-  if (!present) return std::unexpected(present.error());
+  const auto past = TRY(past_keys(context));
+  const undo::PastChange* const undone = past.undone.get();
+  const auto present = TRY(undo::keys_in_cluster(context.client, selection(), std::nullopt));
   bool any_past_key = false;
   bool any_difference = false;
-  const undo::KeysAt past_versions{past->keys.revision, [&] {
-                                     auto version = past->keys.next();
+  const undo::KeysAt past_versions{past.keys.revision, [&] {
+                                     auto version = past.keys.next();
                                      any_past_key |= version && *version;
                                      return version;
                                    }};
-  ShownRevert shown{{context, flags, deletes || undone != nullptr, past->of_unrelated_cluster}};
+  ShownRevert shown{{context, flags, deletes || undone != nullptr, past.of_unrelated_cluster}};
   undo::JsonListPrinter list(
-      context, {{"from_revision", present->revision}, {"to_revision", past->keys.revision}},
+      context, {{"from_revision", present.revision}, {"to_revision", past.keys.revision}},
       "changes");
   const auto take = [&](const undo::Difference& difference) -> std::expected<void, Failure> {
     any_difference = true;
     const std::string& key = difference.key();
     if (is_excluded(key) || (undone != nullptr && !undone->concerns(key))) return {};
     const bool is_changed = undone != nullptr && !undone->is_last_for(difference);
-    const auto skip = is_changed ? Skip::kChangedSince : shown.plan.add(difference);
-    if (!skip) return std::unexpected(skip.error());
-    if (*skip != Skip::kNone) shown.skipped[*skip].add(key);
-    print_difference(difference, *skip, list, context);
+    const auto skip = TRY(is_changed ? Skip::kChangedSince : shown.plan.add(difference));
+    if (skip != Skip::kNone) shown.skipped[skip].add(key);
+    print_difference(difference, skip, list, context);
     return {};
   };
-  if (auto compared = undo::for_each_difference(*present, past_versions, take); !compared)
-    return std::unexpected(compared.error());
+  TRY(undo::for_each_difference(present, past_versions, take));
   list.finish();
   // Nothing is written that the user could not see.
   if (!context.console.out.flush()) return std::unexpected(output_failed());
   if (any_past_key || undone != nullptr) return shown;
-  const std::string then = "at revision " + std::to_string(past->keys.revision);
+  const std::string then = "at revision " + std::to_string(past.keys.revision);
   if (!any_difference) {
     return std::unexpected(
         Failure{ExitCode::kNotFound,

@@ -46,14 +46,13 @@ class Service {
 
   // Returns the exit code of the command.
   std::expected<int, Failure> run() {
-    if (const auto prepared = prepare(); !prepared) return std::unexpected(prepared.error());
+    TRY(prepare());
     start_threads();
     while (true) {
-      if (const auto started = start_command(); !started) return std::unexpected(started.error());
+      TRY(start_command());
       supervise();
-      const auto end = wrapper_.end();
-      if (!end) return std::unexpected(end.error());
-      if (!end->ran_out_of_time) return end->code;
+      const auto end = TRY(wrapper_.end());
+      if (!end.ran_out_of_time) return end.code;
       if (ending_signal_) return 128 + *ending_signal_;
     }
   }
@@ -62,11 +61,8 @@ class Service {
   std::expected<void, Failure> prepare() {
     if (!options_.variables.key_prefix.empty()) {
       const auto state =
-          keys_.emplace(options_.variables.key_prefix, options_.settle_time, context_).load();
-      if (!state) return std::unexpected(state.error());
-      auto settings = settings_in(*keys_, **state, options_.allows_partial);
-      if (!settings) return std::unexpected(settings.error());
-      settings_ = *std::move(settings);
+          TRY(keys_.emplace(options_.variables.key_prefix, options_.settle_time, context_).load());
+      settings_ = TRY(settings_in(*keys_, *state, options_.allows_partial));
       if (!options_.restarts) keys_.reset();
     }
     if (options_.registered.empty()) return {};
@@ -266,8 +262,7 @@ Result<ServiceOptions> RunVerb::service_options() const {
   if (options.registered.size() > kv::kTransactionOperations)
     return failure("--register takes at most 128 keys");
   if (!options.variables.key_prefix.empty()) {
-    if (const auto named = add_names(options.variables); !named)
-      return std::unexpected(named.error());
+    TRY(add_names(options.variables));
   } else if (name_prefix || !given_names.empty() || options.restarts) {
     return failure("--var, --var-prefix and --restart require --env PREFIX");
   } else if (registered.empty()) {

@@ -66,8 +66,7 @@ struct SettingsVerb final : Verb {
     stale.declare(arguments, kOwnStateHelp);
   }
   Result<void> check(const GlobalOptions&) const override {
-    const auto changes = parse();
-    if (!changes) return std::unexpected(changes.error());
+    TRY(parse());
     return {};
   }
   VerbResult run(const Context& context) const override {
@@ -110,8 +109,7 @@ struct SettingsVerb final : Verb {
   Result<Json> parse() const {
     Json settings = Json::object();
     for (const std::string& word : words) {
-      const auto added = add_setting(word, settings);
-      if (!added) return std::unexpected(added.error());
+      TRY(add_setting(word, settings));
     }
     return settings;
   }

@@ -120,9 +120,8 @@ void SyncVerb::print_difference(const undo::Difference& difference, const Contex
 
 std::expected<SyncPlan, Failure> SyncVerb::show_plan(const config::SourceFolder& source,
                                                      const Context& context) const {
-  const auto present = undo::keys_in_cluster(context.client, {prefix}, std::nullopt);
-  if (!present) return std::unexpected(present.error());
-  SyncPlan plan{undo::WritePlan(context, flags), present->revision};
+  const auto present = TRY(undo::keys_in_cluster(context.client, {prefix}, std::nullopt));
+  SyncPlan plan{undo::WritePlan(context, flags), present.revision};
   const FolderScan& scan = source.scan;
   undo::KeyTally kept;
   const auto take = [&](const undo::Difference& difference) -> std::expected<void, Failure> {
@@ -143,9 +142,7 @@ std::expected<SyncPlan, Failure> SyncVerb::show_plan(const config::SourceFolder&
     print_difference(difference, context);
     return {};
   };
-  if (const auto compared = undo::for_each_difference(*present, keys_of_files(source.files), take);
-      !compared)
-    return std::unexpected(compared.error());
+  TRY(undo::for_each_difference(present, keys_of_files(source.files), take));
   // Nothing is written that the user could not see.
   if (!context.console.out.flush()) return std::unexpected(output_failed());
   if (kept.count() > 0) print_note("keys of leases and locks stay: " + kept.text(), context);

@@ -24,13 +24,11 @@ std::expected<void, Failure> add_rows(const Json& result, const Console& console
   Json items = result.value(op == "get" ? "kvs" : "prev", Json::array());
   if (items.is_object()) items = Json::array({items});
   for (const Json& item : items) {
-    const auto key = bytes_in(item, "key", "key_encoding");
-    if (!key) return std::unexpected(key.error());
+    const auto key = TRY(bytes_in(item, "key", "key_encoding"));
     const auto value =
-        item.contains("value") ? bytes_in(item, "value", "encoding") : std::string("-");
-    if (!value) return std::unexpected(value.error());
+        TRY(item.contains("value") ? bytes_in(item, "value", "encoding") : std::string("-"));
     rows.push_back(
-        {{op == "get" ? op : "prev"}, {cell_text(*key, console)}, {cell_text(*value, console)}});
+        {{op == "get" ? op : "prev"}, {cell_text(key, console)}, {cell_text(value, console)}});
   }
   return {};
 }

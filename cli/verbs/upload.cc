@@ -134,11 +134,10 @@ class UploadQueue {
     Granted& lease = leases_[source];
     if (lease.id != 0 && now < lease.usable_until) return lease.id;
     const auto answer =
-        ask_json(client, {.method = io::HttpMethod::kPost,
-                          .target = Target("/lease").add("ttl", in_one_unit(ttl)).text(),
-                          .harmless_twice = true});
-    if (!answer) return std::unexpected(answer.error());
-    lease = {number_in(*answer, "id"), now + ttl / 2};
+        TRY(ask_json(client, {.method = io::HttpMethod::kPost,
+                              .target = Target("/lease").add("ttl", in_one_unit(ttl)).text(),
+                              .harmless_twice = true}));
+    lease = {number_in(answer, "id"), now + ttl / 2};
     return lease.id;
   }
 
@@ -188,16 +187,15 @@ class UploadWorker {
 
   std::expected<void, Failure> run() {
     for (auto task = queue_.take(); !task.empty(); task = queue_.take()) {
-      if (auto planned = plan(task); !planned) return planned;
+      TRY(plan(task));
       while (true) {
         std::erase_if(task,
                       [](const PlannedKey& key) { return *key.outcome != KeyOutcome::kPending; });
         if (task.empty() || queue_.stopped()) break;
-        const auto written = queue_.window().pass(
-            batch_bytes(task), [&] { return queue_.stopped() ? true : write_batch(task); });
-        if (!written) return std::unexpected(written.error());
-        if (*written) continue;
-        if (auto planned = plan_again(task); !planned) return planned;
+        const auto written = TRY(queue_.window().pass(
+            batch_bytes(task), [&] { return queue_.stopped() ? true : write_batch(task); }));
+        if (written) continue;
+        TRY(plan_again(task));
       }
     }
     return {};
@@ -223,17 +221,16 @@ class UploadWorker {
       if (!page && page.error().forbidden() && rest.size() > 1) {
         // The user may have rights for these keys, but not for all keys between them.
         const std::size_t half = rest.size() / 2;
-        if (auto planned = plan(rest.first(half)); !planned) return planned;
+        TRY(plan(rest.first(half)));
         rest = rest.subspan(half);
         continue;
       }
       if (!page) return std::unexpected(page.error());
       if (!page->contains("kvs")) return std::unexpected(foreign_reply("list"));
       for (const Json& stored : list_in(*page, "kvs")) {
-        const auto key = bytes_in(stored, "key", "key_encoding");
-        if (!key) return std::unexpected(key.error());
-        for (; !rest.empty() && rest.front().item->key() <= *key; rest = rest.subspan(1)) {
-          if (rest.front().item->key() != *key) continue;
+        const auto key = TRY(bytes_in(stored, "key", "key_encoding"));
+        for (; !rest.empty() && rest.front().item->key() <= key; rest = rest.subspan(1)) {
+          if (rest.front().item->key() != key) continue;
           rest.front().plan = plan_for(*rest.front().item, stored);
           rest.front().revision = number_in(stored, "mod_revision");
         }
@@ -251,7 +248,7 @@ class UploadWorker {
   std::expected<void, Failure> plan_again(std::vector<PlannedKey>& task) {
     const std::vector<PlannedKey> earlier = task;
     for (PlannedKey& key : task) key = {key.item, key.outcome};
-    if (auto planned = plan(task); !planned) return planned;
+    TRY(plan(task));
     for (std::size_t i = 0; i < task.size(); ++i) {
       if (task[i].plan == KeyOutcome::kUnchanged || task[i].revision == earlier[i].revision)
         continue;
@@ -287,9 +284,7 @@ class UploadWorker {
   std::expected<bool, Failure> write_large(const PlannedKey& key) {
     PutLease lease;
     if (key.item->lease() != kv::LeaseId()) {
-      const auto id = queue_.lease_for(key.item->lease(), client_);
-      if (!id) return std::unexpected(id.error());
-      lease.id = *id;
+      lease.id = TRY(queue_.lease_for(key.item->lease(), client_));
     }
     const kv::PlainValue value(*key.item);
     WriteOptions options{.if_absent = key.revision == 0, .large = true};
@@ -322,12 +317,11 @@ class UploadWorker {
       if (*lease != 0 && std::chrono::steady_clock::now() > send_at) break;
     }
     const std::string body = "{\"compare\":[" + checks + "],\"success\":[" + puts + "]}";
-    const auto reply = client_.write({.method = io::HttpMethod::kPost,
-                                      .target = "/txn",
-                                      .headers = {"Content-Type: application/json"},
-                                      .body = as_bytes(body)});
-    if (!reply) return std::unexpected(reply.error());
-    const auto answer = json_of(*reply);
+    const auto reply = TRY(client_.write({.method = io::HttpMethod::kPost,
+                                          .target = "/txn",
+                                          .headers = {"Content-Type: application/json"},
+                                          .body = as_bytes(body)}));
+    const auto answer = json_of(reply);
     if (!answer || !answer->contains("succeeded"))
       return std::unexpected(foreign_reply("transaction result"));
     if (answer->at("succeeded") != true) return false;

@@ -45,22 +45,20 @@ struct UserFields {
     if (!sets_password()) return fields;
     const bool typed = asks_password || (password_file == "-" && console.in_is_terminal);
     const auto password =
-        typed ? ask_twice(user, console) : read_password_file(*password_file, console);
-    if (!password) return std::unexpected(password.error());
-    fields["password"] = *password;
+        TRY(typed ? ask_twice(user, console) : read_password_file(*password_file, console));
+    fields["password"] = password;
     return fields;
   }
 
   static std::expected<std::string, Failure> ask_twice(const std::string& user,
                                                        const Console& console) {
     constexpr const char* kAlternative = "use --password-file";
-    auto first = ask_password("new password of " + user, console, kAlternative);
-    if (!first) return first;
-    if (!valid_utf8(*first)) {
+    auto first = TRY(ask_password("new password of " + user, console, kAlternative));
+    if (!valid_utf8(first)) {
       return std::unexpected(Failure{ExitCode::kUsage, "the password is not in UTF-8"});
     }
     auto second = ask_password("repeat the password", console, kAlternative);
-    if (!second || *first == *second) return second;
+    if (!second || first == *second) return second;
     return std::unexpected(Failure{ExitCode::kFailed, "the passwords differ; nothing was changed"});
   }
 };

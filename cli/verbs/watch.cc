@@ -32,29 +32,27 @@ class WatchOutput {
   bool complete() const { return left_ == 0; }
 
   std::expected<void, Failure> take(const std::string& type, const Json& change) {
-    const auto key = bytes_in(change, "key", "key_encoding");
-    if (!key) return std::unexpected(key.error());
+    const auto key = TRY(bytes_in(change, "key", "key_encoding"));
     const bool put = type == "put";
-    const auto value = put ? bytes_in(change, "value", "encoding") : std::string();
-    if (!value) return std::unexpected(value.error());
+    const auto value = TRY(put ? bytes_in(change, "value", "encoding") : std::string());
     if (left_) --*left_;
     Json json{{"type", type}};
     json.update(change);
     const std::string line = json.dump() + "\n";
     const OutputFormat format = context_.options.format;
     if (wrapper_) {
-      return run_command(*wrapper_, type, *key, change,
-                         format == OutputFormat::kJson ? line : *value);
+      return run_command(*wrapper_, type, key, change,
+                         format == OutputFormat::kJson ? line : value);
     }
     std::ostream& out = context_.console.out;
     if (format == OutputFormat::kJson) {
       write_json_text(line, context_.console);
     } else if (format == OutputFormat::kRaw) {
-      write_data(*value, context_.console);
+      write_data(value, context_.console);
     } else {
       out << number_in(change, "mod_revision") << " " << type << " "
-          << list_text(*key, context_.console)
-          << (put ? " " + list_text(*value, context_.console) : "") << "\n";
+          << list_text(key, context_.console)
+          << (put ? " " + list_text(value, context_.console) : "") << "\n";
     }
     out.flush();
     if (!out) return std::unexpected(output_failed());
@@ -72,10 +70,8 @@ class WatchOutput {
          {"ANCHOR_EVENT_REVISION", std::to_string(number_in(change, "mod_revision"))}},
         passes_credentials_, context_.options);
     options.input = std::move(input);
-    const auto code = wrapper.run(options);
-    if (!code) return std::unexpected(code.error());
-    if (*code != 0)
-      print_note("the command ended with exit code " + std::to_string(*code), context_);
+    const auto code = TRY(wrapper.run(options));
+    if (code != 0) print_note("the command ended with exit code " + std::to_string(code), context_);
     wrapper.release_signals();
     return {};
   }
@@ -146,12 +142,11 @@ VerbResult WatchVerb::run(const Context& context) const {
                          .note = [&](const std::string& text) { print_note(text, context); }};
   if (!prefix && key.ends_with('/'))
     print_note("this watches one key; for all keys that begin with it, add --prefix", context);
-  TRY(follow_changes(client, query,
-                     [&](const std::string& type, const Json& change) -> WatchGoesOn {
-                       const auto shown = output.take(type, change);
-                       if (!shown) return std::unexpected(shown.error());
-                       return !output.complete();
-                     }));
+  const auto take = [&](const std::string& type, const Json& change) -> WatchGoesOn {
+    TRY(output.take(type, change));
+    return !output.complete();
+  };
+  TRY(follow_changes(client, query, take));
   return ExitCode::kOk;
 }
 

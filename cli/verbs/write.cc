@@ -146,10 +146,9 @@ std::expected<std::string, Failure> PutVerb::read_value(const Context& context) 
 PutVerb::Reply PutVerb::keep_lease(std::string_view value, const Context& context) const {
   const auto end = std::chrono::steady_clock::now() + context.options.timeout;
   while (true) {
-    const auto found = context.client.send({.target = Target::of_key(key).text()});
-    if (!found) return found;
-    const auto revision = number_header(*found, "ETag");
-    const auto lease = number_header(*found, "Anchor-Lease");
+    const auto found = TRY(context.client.send({.target = Target::of_key(key).text()}));
+    const auto revision = number_header(found, "ETag");
+    const auto lease = number_header(found, "Anchor-Lease");
     if (!revision || !lease) return std::unexpected(foreign_reply("revision and lease"));
     WriteOptions options = write_options;
     options.if_revision = write_options.if_revision.value_or(*revision);
@@ -281,9 +280,8 @@ VerbResult DeleteVerb::delete_key(const Context& context) const {
 
 // Returns the answer in the format of DELETE /kv/.
 std::expected<Json, Failure> erase_prefix(Client& client, const std::string& prefix) {
-  const auto reply = erase_keys(client, prefix);
-  if (!reply) return std::unexpected(reply.error());
-  return json_of(*reply);
+  const auto reply = TRY(erase_keys(client, prefix));
+  return json_of(reply);
 }
 
 // Like erase_prefix(), but deletes nothing if one of the keys was created after the revision.
@@ -295,15 +293,14 @@ std::expected<Json, Failure> erase_counted_keys(Client& client, const std::strin
   io::put_bytes(erase, "prefix", "prefix_encoding", prefix);
   const auto reply = send_transaction(
       client, Json{{"compare", Json::array({compare})}, {"success", Json::array({erase})}}.dump());
-  const auto answer = reply ? json_of(*reply) : std::unexpected(reply.error());
-  if (!answer) return answer;
-  const Json& results = list_in(*answer, "results");
+  const auto answer = TRY(reply ? json_of(*reply) : std::unexpected(reply.error()));
+  const Json& results = list_in(answer, "results");
   if (results.empty()) {
     return std::unexpected(Failure{
         ExitCode::kConditionFailed, "keys were added after they were counted; nothing was deleted",
         "repeat the command; --yes deletes all keys that exist by then"});
   }
-  return Json{{"revision", number_in(*answer, "revision")},
+  return Json{{"revision", number_in(answer, "revision")},
               {"deleted", number_in(results[0], "deleted")}};
 }
 

@@ -100,12 +100,9 @@ Result<void> check_addresses(capnp::Text::Reader address, capnp::Text::Reader ht
 }
 
 Result<raft::AdminRequest> read_add_server(Request::AddServer::Reader from) {
-  auto id = read_server_id(from.getId());
-  if (!id) return std::unexpected(id.error());
-  if (auto checked = check_addresses(from.getAddress(), from.getHttpAddress()); !checked) {
-    return std::unexpected(checked.error());
-  }
-  return raft::AddServer{.id = std::move(*id),
+  auto id = TRY(read_server_id(from.getId()));
+  TRY(check_addresses(from.getAddress(), from.getHttpAddress()));
+  return raft::AddServer{.id = std::move(id),
                          .address = text_of(from.getAddress()),
                          .http_address = text_of(from.getHttpAddress()),
                          .join_token = from.getJoinToken(),
@@ -116,13 +113,10 @@ Result<raft::AdminRequest> read_add_server(Request::AddServer::Reader from) {
 }
 
 Result<raft::AdminRequest> read_move_server(Request::MoveServer::Reader from) {
-  auto id = read_server_id(from.getId());
-  if (!id) return std::unexpected(id.error());
-  if (auto checked = check_addresses(from.getAddress(), from.getHttpAddress()); !checked) {
-    return std::unexpected(checked.error());
-  }
+  auto id = TRY(read_server_id(from.getId()));
+  TRY(check_addresses(from.getAddress(), from.getHttpAddress()));
   return raft::MoveServer{
-      .member = {.id = std::move(*id), .incarnation = raft::Incarnation(from.getIncarnation())},
+      .member = {.id = std::move(id), .incarnation = raft::Incarnation(from.getIncarnation())},
       .address = text_of(from.getAddress()),
       .http_address = text_of(from.getHttpAddress()),
       .start_number = from.getStartNumber(),
@@ -132,9 +126,8 @@ Result<raft::AdminRequest> read_move_server(Request::MoveServer::Reader from) {
 
 Result<raft::AdminRequest> read_transfer(capnp::Text::Reader target) {
   if (target.size() == 0) return raft::TransferLeadership{};
-  auto id = read_server_id(target);
-  if (!id) return std::unexpected(id.error());
-  return raft::TransferLeadership{std::move(*id)};
+  auto id = TRY(read_server_id(target));
+  return raft::TransferLeadership{std::move(id)};
 }
 
 Result<raft::AdminRefusal> read_refusal(proto::AdminRefusal reason) {
@@ -166,14 +159,12 @@ Result<raft::AdminRequest> read_admin_request(Request::Reader reader) {
     case Request::MOVE_SERVER:
       return read_move_server(reader.getMoveServer());
     case Request::REMOVE_SERVER: {
-      auto id = read_server_id(reader.getRemoveServer().getId());
-      if (!id) return std::unexpected(id.error());
-      return raft::RemoveServer{std::move(*id), reader.getRemoveServer().getForce()};
+      auto id = TRY(read_server_id(reader.getRemoveServer().getId()));
+      return raft::RemoveServer{std::move(id), reader.getRemoveServer().getForce()};
     }
     case Request::PROMOTE_SERVER: {
-      auto id = read_server_id(reader.getPromoteServer());
-      if (!id) return std::unexpected(id.error());
-      return raft::PromoteServer{std::move(*id)};
+      auto id = TRY(read_server_id(reader.getPromoteServer()));
+      return raft::PromoteServer{std::move(id)};
     }
     case Request::TRANSFER_LEADERSHIP:
       return read_transfer(reader.getTransferLeadership());
@@ -189,19 +180,16 @@ Result<raft::AdminAnswer> read_admin_answer(Answer::Reader reader) {
   switch (reader.which()) {
     case Answer::CONFIGURATION_CHANGED: {
       const auto from = reader.getConfigurationChanged();
-      auto configuration = read_configuration(from.getConfiguration());
-      if (!configuration) return std::unexpected(configuration.error());
-      return raft::ConfigurationChanged{raft::Index(from.getIndex()), std::move(*configuration)};
+      auto configuration = TRY(read_configuration(from.getConfiguration()));
+      return raft::ConfigurationChanged{raft::Index(from.getIndex()), std::move(configuration)};
     }
     case Answer::LEADERSHIP_TRANSFERRED: {
-      auto id = read_server_id(reader.getLeadershipTransferred());
-      if (!id) return std::unexpected(id.error());
-      return raft::LeadershipTransferred{std::move(*id)};
+      auto id = TRY(read_server_id(reader.getLeadershipTransferred()));
+      return raft::LeadershipTransferred{std::move(id)};
     }
     case Answer::REFUSED: {
-      const auto reason = read_refusal(reader.getRefused().getReason());
-      if (!reason) return std::unexpected(reason.error());
-      return raft::AdminRefused{*reason, text_of(reader.getRefused().getMessage())};
+      const auto reason = TRY(read_refusal(reader.getRefused().getReason()));
+      return raft::AdminRefused{reason, text_of(reader.getRefused().getMessage())};
     }
   }
   return failure("this version does not support this kind of answer from the leader");

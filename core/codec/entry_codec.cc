@@ -59,9 +59,8 @@ void write_ids(capnp::List<capnp::Text>::Builder builder, const Ids& ids) {
 Result<Ids> read_ids(capnp::List<capnp::Text>::Reader reader) {
   Ids ids;
   for (const capnp::Text::Reader text : reader) {
-    auto id = read_server_id(text);
-    if (!id) return std::unexpected(id.error());
-    ids.push_back(std::move(*id));
+    auto id = TRY(read_server_id(text));
+    ids.push_back(std::move(id));
   }
   return ids;
 }
@@ -83,10 +82,9 @@ Result<std::vector<raft::MemberRecord>> read_member_records(
     capnp::List<proto::MemberRecord>::Reader reader) {
   std::vector<raft::MemberRecord> records;
   for (const proto::MemberRecord::Reader record : reader) {
-    auto id = read_server_id(record.getId());
-    if (!id) return std::unexpected(id.error());
+    auto id = TRY(read_server_id(record.getId()));
     records.push_back(
-        {.peer = {.id = std::move(*id), .incarnation = raft::Incarnation(record.getIncarnation())},
+        {.peer = {.id = std::move(id), .incarnation = raft::Incarnation(record.getIncarnation())},
          .boot = raft::Boot(record.getBoot()),
          .start_number = record.getStartNumber(),
          .term = raft::Term(record.getTerm()),
@@ -123,10 +121,9 @@ void write_configuration(proto::Configuration::Builder builder,
 Result<raft::SharedConfiguration> read_configuration(proto::Configuration::Reader reader) {
   raft::Configuration configuration;
   for (const proto::Member::Reader member : reader.getMembers()) {
-    auto id = read_server_id(member.getId());
-    if (!id) return std::unexpected(id.error());
+    auto id = TRY(read_server_id(member.getId()));
     configuration.members.push_back(
-        {.id = std::move(*id),
+        {.id = std::move(id),
          .incarnation = raft::Incarnation(member.getIncarnation()),
          .address = std::string(wire::as_text(member.getAddress())),
          .http_address = std::string(wire::as_text(member.getHttpAddress())),
@@ -180,9 +177,7 @@ Result<raft::Entry> read_entry(proto::Entry::Reader reader, const Bytes& buffer)
       return entry;
     }
     case proto::Entry::Payload::CONFIGURATION: {
-      auto configuration = read_configuration(payload.getConfiguration());
-      if (!configuration) return std::unexpected(configuration.error());
-      entry.payload = std::move(*configuration);
+      entry.payload = TRY(read_configuration(payload.getConfiguration()));
       return entry;
     }
   }

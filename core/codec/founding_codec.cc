@@ -71,9 +71,8 @@ struct ReplyWriter {
 // --- From bytes ---------------------------------------------------------------------------------
 
 Result<Founder> read_founder(proto::Founder::Reader from) {
-  auto id = read_server_id(from.getId());
-  if (!id) return std::unexpected(id.error());
-  return Founder{.id = std::move(*id),
+  auto id = TRY(read_server_id(from.getId()));
+  return Founder{.id = std::move(id),
                  .address = std::string(wire::as_text(from.getAddress())),
                  .http_address = std::string(wire::as_text(from.getHttpAddress()))};
 }
@@ -84,35 +83,30 @@ Result<FoundingProposal> read_proposal(proto::FoundingProposal::Reader from) {
                             .feature_level = from.getFeatureLevel(),
                             .accepts_hosts = from.getAcceptsHosts()};
   for (const proto::Founder::Reader reader : from.getFounders()) {
-    auto founder = read_founder(reader);
-    if (!founder) return std::unexpected(founder.error());
-    proposal.founders.push_back(std::move(*founder));
+    auto founder = TRY(read_founder(reader));
+    proposal.founders.push_back(std::move(founder));
   }
   if (!valid(proposal)) return failure("a bootstrap proposal is inconsistent");
   return proposal;
 }
 
 Result<FoundingHello> read_hello(proto::FoundingHello::Reader from) {
-  auto founder = read_founder(from.getFounder());
-  if (!founder) return std::unexpected(founder.error());
-  auto seen = read_ids(from.getSeen());
-  if (!seen) return std::unexpected(seen.error());
-  return FoundingHello{.founder = std::move(*founder),
+  auto founder = TRY(read_founder(from.getFounder()));
+  auto seen = TRY(read_ids(from.getSeen()));
+  return FoundingHello{.founder = std::move(founder),
                        .nonce = from.getNonce(),
                        .expect = from.getExpect(),
-                       .seen = std::move(*seen),
+                       .seen = std::move(seen),
                        .prepared = from.getPrepared(),
                        .feature_level = from.getFeatureLevel()};
 }
 
 Result<FoundingReply> read_member(proto::FoundingReply::Member::Reader from) {
-  auto id = read_server_id(from.getId());
-  if (!id) return std::unexpected(id.error());
-  auto members = read_ids(from.getMembers());
-  if (!members) return std::unexpected(members.error());
+  auto id = TRY(read_server_id(from.getId()));
+  auto members = TRY(read_ids(from.getMembers()));
   return AlreadyMember{.cluster_id = raft::ClusterId(from.getClusterId()),
-                       .id = std::move(*id),
-                       .members = std::move(*members)};
+                       .id = std::move(id),
+                       .members = std::move(members)};
 }
 
 Result<ProposalOutcome> read_outcome(proto::ProposalOutcome outcome) {
@@ -141,19 +135,16 @@ Result<FoundingReply> read_reply(proto::FoundingReply::Reader from) {
     case proto::FoundingReply::MEMBER:
       return read_member(from.getMember());
     case proto::FoundingReply::ACCEPTED: {
-      auto id = read_server_id(from.getAccepted().getFrom());
-      if (!id) return std::unexpected(id.error());
-      return ProposalAccepted{raft::ClusterId(from.getAccepted().getClusterId()), std::move(*id)};
+      auto id = TRY(read_server_id(from.getAccepted().getFrom()));
+      return ProposalAccepted{raft::ClusterId(from.getAccepted().getClusterId()), std::move(id)};
     }
     case proto::FoundingReply::REFUSED:
       return FoundingRefused{std::string(wire::as_text(from.getRefused()))};
     case proto::FoundingReply::OUTCOME: {
-      auto id = read_server_id(from.getOutcome().getFrom());
-      if (!id) return std::unexpected(id.error());
-      const auto outcome = read_outcome(from.getOutcome().getOutcome());
-      if (!outcome) return std::unexpected(outcome.error());
-      return OutcomeAnswer{raft::ClusterId(from.getOutcome().getClusterId()), std::move(*id),
-                           *outcome};
+      auto id = TRY(read_server_id(from.getOutcome().getFrom()));
+      const auto outcome = TRY(read_outcome(from.getOutcome().getOutcome()));
+      return OutcomeAnswer{raft::ClusterId(from.getOutcome().getClusterId()), std::move(id),
+                           outcome};
     }
   }
   return failure("this version does not support this kind of bootstrap reply");

@@ -59,7 +59,7 @@ Result<std::optional<Bytes>> FrameGatherer::take(ByteView& bytes) {
     bytes = bytes.subspan(size);
     if (gathered_bytes_ < frame_.size()) break;
     if (gathered_bytes_ == kFrameHeaderBytes) {
-      if (const Result<void> grown = grow(); !grown) return std::unexpected(grown.error());
+      TRY(grow());
       continue;
     }
     gathered_bytes_ = 0;

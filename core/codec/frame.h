@@ -45,10 +45,9 @@ Bytes encode_frame(std::size_t body_bytes, const Fill& fill) {
 template <typename Root, typename Read>
 auto decode_frame(const Bytes& frame, const Read& read)
     -> decltype(read(std::declval<typename Root::Reader>())) {
-  auto message = open_frame(frame);
-  if (!message) return std::unexpected(message.error());
-  return wire::read_flat<Root>(std::move(*message), [&](typename Root::Reader reader,
-                                                        const Bytes&) { return read(reader); });
+  auto message = TRY(open_frame(frame));
+  return wire::read_flat<Root>(
+      std::move(message), [&](typename Root::Reader reader, const Bytes&) { return read(reader); });
 }
 
 // Assembles the frames of a file from pieces of any size. The pieces may be untrusted.

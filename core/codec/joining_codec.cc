@@ -12,16 +12,15 @@ namespace anchor::codec {
 namespace {
 
 Result<JoinRequest> read_join_request(proto::JoinRequest::Reader from) {
-  auto request = read_admin_request(from.getRequest());
-  if (!request) return std::unexpected(request.error());
+  auto request = TRY(read_admin_request(from.getRequest()));
   // A server that is not a member yet must not remove members, and must not act as an operator,
   // whose requests have no token.
-  const auto* add = std::get_if<raft::AddServer>(&*request);
+  const auto* add = std::get_if<raft::AddServer>(&request);
   if (add != nullptr && add->join_token == 0) return failure("a request to join has no token");
-  if (add == nullptr && !std::holds_alternative<raft::MoveServer>(*request)) {
+  if (add == nullptr && !std::holds_alternative<raft::MoveServer>(request)) {
     return failure("a request to join contains another kind of request");
   }
-  return JoinRequest{raft::ClusterId(from.getClusterId()), std::move(*request),
+  return JoinRequest{raft::ClusterId(from.getClusterId()), std::move(request),
                      from.getFeatureLevel()};
 }
 
@@ -31,9 +30,7 @@ Result<JoinReply> read_join_reply(proto::JoinReply::Reader from) {
                   .access_control = from.getAccessControl()};
   switch (from.which()) {
     case proto::JoinReply::ANSWER: {
-      auto answer = read_admin_answer(from.getAnswer());
-      if (!answer) return std::unexpected(answer.error());
-      reply.answer = std::move(*answer);
+      reply.answer = TRY(read_admin_answer(from.getAnswer()));
       return reply;
     }
     case proto::JoinReply::NOT_NOW:
@@ -44,11 +41,10 @@ Result<JoinReply> read_join_reply(proto::JoinReply::Reader from) {
 }
 
 Result<JoinToken> read_token(proto::JoinToken::Reader from) {
-  auto id = read_server_id(from.getServerId());
-  if (!id) return std::unexpected(id.error());
+  auto id = TRY(read_server_id(from.getServerId()));
   // Token zero marks a member that an operator added, and any server may claim that member.
   if (from.getToken() == 0) return failure("the token is zero");
-  return JoinToken{std::move(*id), from.getToken()};
+  return JoinToken{std::move(id), from.getToken()};
 }
 
 }  // namespace

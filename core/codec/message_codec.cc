@@ -245,13 +245,10 @@ Result<raft::MessageBody> read_append_entries(Body::AppendEntries::Reader from,
   }
   request.entries.reserve(from.getEntries().size());
   for (const proto::Entry::Reader reader : from.getEntries()) {
-    auto entry = read_entry(reader, buffer);
-    if (!entry) return std::unexpected(entry.error());
-    request.entries.push_back(std::move(*entry));
+    auto entry = TRY(read_entry(reader, buffer));
+    request.entries.push_back(std::move(entry));
   }
-  auto records = read_member_records(from.getMemberRecords());
-  if (!records) return std::unexpected(records.error());
-  request.member_records = *std::move(records);
+  request.member_records = TRY(read_member_records(from.getMemberRecords()));
   return request;
 }
 
@@ -312,9 +309,7 @@ Result<raft::MessageBody> read_forward_request(Body::ForwardRequest::Reader from
       request.proposal = raft::Query{slice_of(buffer, from.getBody().getQuery())};
       return request;
     case Body::ForwardRequest::Body::ADMIN: {
-      auto admin = read_admin_request(from.getBody().getAdmin());
-      if (!admin) return std::unexpected(admin.error());
-      request.proposal = std::move(*admin);
+      request.proposal = TRY(read_admin_request(from.getBody().getAdmin()));
       return request;
     }
   }
@@ -322,19 +317,16 @@ Result<raft::MessageBody> read_forward_request(Body::ForwardRequest::Reader from
 }
 
 Result<raft::MessageBody> read_forward_reply(Body::ForwardReply::Reader from, const Bytes& buffer) {
-  const auto outcome = read_outcome(from);
-  if (!outcome) return std::unexpected(outcome.error());
+  const auto outcome = TRY(read_outcome(from));
   raft::ForwardReply reply{.requester_boot = raft::Boot(from.getRequesterBoot()),
                            .sequence = from.getSequence(),
-                           .outcome = *outcome};
+                           .outcome = outcome};
   switch (from.getResult().which()) {
     case Body::ForwardReply::Result::COMMAND:
       reply.result = slice_of(buffer, from.getResult().getCommand());
       return reply;
     case Body::ForwardReply::Result::ADMIN: {
-      auto answer = read_admin_answer(from.getResult().getAdmin());
-      if (!answer) return std::unexpected(answer.error());
-      reply.result = std::move(*answer);
+      reply.result = TRY(read_admin_answer(from.getResult().getAdmin()));
       return reply;
     }
   }
@@ -460,28 +452,24 @@ Bytes encode_message(raft::ClusterId cluster_id, const raft::Message& message) {
 }
 
 Result<raft::Message> decode_message(raft::ClusterId cluster_id, const Bytes& frame) {
-  auto flat = open_frame(frame);
-  if (!flat) return std::unexpected(flat.error());
+  auto flat = TRY(open_frame(frame));
   return wire::read_flat<proto::Message>(
-      std::move(*flat),
+      std::move(flat),
       [&](proto::Message::Reader reader, const Bytes& buffer) -> Result<raft::Message> {
         if (reader.getClusterId() != cluster_id.value()) {
           return failure("the message belongs to another cluster");
         }
-        auto from = read_server_id(reader.getFrom());
-        if (!from) return std::unexpected(from.error());
-        auto to = read_server_id(reader.getTo());
-        if (!to) return std::unexpected(to.error());
-        auto body = read_body(reader.getBody(), buffer);
-        if (!body) return std::unexpected(body.error());
+        auto from = TRY(read_server_id(reader.getFrom()));
+        auto to = TRY(read_server_id(reader.getTo()));
+        auto body = TRY(read_body(reader.getBody(), buffer));
         return raft::Message{
-            .from = {.id = std::move(*from),
+            .from = {.id = std::move(from),
                      .incarnation = raft::Incarnation(reader.getFromIncarnation())},
             .from_boot = raft::Boot(reader.getFromBoot()),
-            .to = {.id = std::move(*to),
+            .to = {.id = std::move(to),
                    .incarnation = raft::Incarnation(reader.getToIncarnation())},
             .term = raft::Term(reader.getTerm()),
-            .body = std::move(*body)};
+            .body = std::move(body)};
       });
 }
 

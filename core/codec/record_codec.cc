@@ -26,9 +26,7 @@ Result<void> read_notes(proto::DatabaseNotes::Reader reader, StableState& state)
   state.notes.contradicted = reader.getContradicted();
   state.hard_state.log_end_unknown = reader.getLogEndUnknown();
   if (!reader.hasMembers()) return {};
-  auto members = read_configuration(reader.getMembers());
-  if (!members) return std::unexpected(members.error());
-  state.notes.members = *std::move(members);
+  state.notes.members = TRY(read_configuration(reader.getMembers()));
   return {};
 }
 
@@ -44,10 +42,9 @@ Bytes encode_log_record(raft::ClusterId cluster_id, const raft::Entry& entry) {
 
 Result<raft::Entry> decode_log_record(raft::ClusterId cluster_id, raft::Index index,
                                       const Bytes& record) {
-  auto message = open_frame(record);
-  if (!message) return std::unexpected(message.error());
+  auto message = TRY(open_frame(record));
   return wire::read_flat<proto::LogRecord>(
-      std::move(*message),
+      std::move(message),
       [&](proto::LogRecord::Reader reader, const Bytes& buffer) -> Result<raft::Entry> {
         if (reader.getClusterId() != cluster_id.value()) {
           return failure("the record belongs to another cluster");
@@ -69,10 +66,9 @@ Bytes encode_membership(raft::ClusterId cluster_id, const raft::Configuration& c
 
 Result<raft::SharedConfiguration> decode_membership(raft::ClusterId cluster_id,
                                                     const Bytes& record) {
-  auto flat = open_frame(record);
-  if (!flat) return std::unexpected(flat.error());
+  auto flat = TRY(open_frame(record));
   return wire::read_flat<proto::Membership>(
-      std::move(*flat),
+      std::move(flat),
       [&](proto::Membership::Reader reader, const Bytes&) -> Result<raft::SharedConfiguration> {
         if (reader.getClusterId() != cluster_id.value()) {
           return failure("the record belongs to another cluster");
@@ -92,10 +88,9 @@ Bytes encode_member_records(raft::ClusterId cluster_id,
 
 Result<std::vector<raft::MemberRecord>> decode_member_records(raft::ClusterId cluster_id,
                                                               const Bytes& record) {
-  auto flat = open_frame(record);
-  if (!flat) return std::unexpected(flat.error());
+  auto flat = TRY(open_frame(record));
   return wire::read_flat<proto::MemberRecords>(
-      std::move(*flat),
+      std::move(flat),
       [&](proto::MemberRecords::Reader reader,
           const Bytes&) -> Result<std::vector<raft::MemberRecord>> {
         if (reader.getClusterId() != cluster_id.value()) {
@@ -138,15 +133,12 @@ Bytes encode_stable_state(const StableState& state) {
 }
 
 Result<StableState> decode_stable_state(const Bytes& record) {
-  auto message = open_frame(record);
-  if (!message) return std::unexpected(message.error());
+  auto message = TRY(open_frame(record));
   return wire::read_flat<proto::HardState>(
-      std::move(*message),
-      [](proto::HardState::Reader reader, const Bytes&) -> Result<StableState> {
-        auto id = read_server_id(reader.getServerId());
-        if (!id) return std::unexpected(id.error());
+      std::move(message), [](proto::HardState::Reader reader, const Bytes&) -> Result<StableState> {
+        auto id = TRY(read_server_id(reader.getServerId()));
         StableState state{.cluster_id = raft::ClusterId(reader.getClusterId()),
-                          .self = {.id = std::move(*id),
+                          .self = {.id = std::move(id),
                                    .incarnation = raft::Incarnation(reader.getIncarnation())},
                           .boot = raft::Boot(reader.getBoot()),
                           .hard_state = {.term = raft::Term(reader.getTerm()), .vote = {}}};
@@ -157,14 +149,11 @@ Result<StableState> decode_stable_state(const Bytes& record) {
         }
         state.hard_state.longest_promise = promise;
         state.hard_state.distrusted = raft::Index(reader.getDistrusted());
-        const auto noted =
-            reader.hasNotes() ? read_notes(reader.getNotes(), state) : Result<void>();
-        if (!noted) return std::unexpected(noted.error());
+        TRY(reader.hasNotes() ? read_notes(reader.getNotes(), state) : Result<void>());
         if (reader.getVotedFor().size() == 0) return state;
-        auto vote = read_server_id(reader.getVotedFor());
-        if (!vote) return std::unexpected(vote.error());
+        auto vote = TRY(read_server_id(reader.getVotedFor()));
         state.hard_state.vote =
-            raft::Peer{std::move(*vote), raft::Incarnation(reader.getVotedForIncarnation())};
+            raft::Peer{std::move(vote), raft::Incarnation(reader.getVotedForIncarnation())};
         return state;
       });
 }

@@ -114,11 +114,10 @@ template <typename Holder>
 Result<std::optional<TakeoverPlan>> read_plan_of(Holder holder) {
   if (!holder.hasPlan()) return std::nullopt;
   const proto::TakeoverPlan::Reader from = holder.getPlan();
-  const auto members = read_configuration(from.getMembers());
-  if (!members) return std::unexpected(members.error());
+  const auto members = TRY(read_configuration(from.getMembers()));
   TakeoverPlan plan{.cluster_id = raft::ClusterId(from.getClusterId()),
                     .source = from.getSource(),
-                    .members = **members,
+                    .members = *members,
                     .has_access_control = from.getHasAccessControl()};
   for (const std::uint64_t each : from.getFingerprints()) plan.fingerprints.push_back(each);
   if (plan.cluster_id == raft::ClusterId() || plan.members.joint() ||
@@ -137,27 +136,22 @@ std::optional<DataRoom> read_room_of(proto::Standing::Etcd::Reader holder) {
 }
 
 Result<Standing> read_etcd_standing(proto::Standing::Etcd::Reader from) {
-  auto id = read_server_id(from.getId());
-  if (!id) return std::unexpected(id.error());
-  auto plan = read_plan_of(from);
-  if (!plan) return std::unexpected(plan.error());
-  return EtcdStanding{.self = {.id = *std::move(id),
+  auto id = TRY(read_server_id(from.getId()));
+  auto plan = TRY(read_plan_of(from));
+  return EtcdStanding{.self = {.id = std::move(id),
                                .address = std::string(wire::as_text(from.getAddress())),
                                .http_address = std::string(wire::as_text(from.getHttpAddress()))},
                       .holdings = read_holdings(from.getHoldings()),
-                      .plan = *std::move(plan),
+                      .plan = std::move(plan),
                       .room = read_room_of(from),
                       .feature_level = from.getFeatureLevel()};
 }
 
 Result<Standing> read_member_standing(proto::Standing::Member::Reader from) {
-  const auto members = read_configuration(from.getMembers());
-  if (!members) return std::unexpected(members.error());
-  MemberStanding standing{.cluster_id = raft::ClusterId(from.getClusterId()), .members = **members};
+  const auto members = TRY(read_configuration(from.getMembers()));
+  MemberStanding standing{.cluster_id = raft::ClusterId(from.getClusterId()), .members = *members};
   if (from.getLeader().size() == 0) return standing;
-  auto leader = read_server_id(from.getLeader());
-  if (!leader) return std::unexpected(leader.error());
-  standing.leader = *std::move(leader);
+  standing.leader = TRY(read_server_id(from.getLeader()));
   return standing;
 }
 
@@ -198,9 +192,8 @@ Bytes encode_takeover_mark(const TakeoverMark& mark) {
 Result<TakeoverMark> decode_takeover_mark(const Bytes& frame) {
   return decode_frame<proto::TakeoverMark>(
       frame, [](proto::TakeoverMark::Reader from) -> Result<TakeoverMark> {
-        auto plan = read_plan_of(from);
-        if (!plan) return std::unexpected(plan.error());
-        return TakeoverMark{from.getConsistentIndex(), *std::move(plan)};
+        auto plan = TRY(read_plan_of(from));
+        return TakeoverMark{from.getConsistentIndex(), std::move(plan)};
       });
 }
 

@@ -164,9 +164,8 @@ bool doubts_last_commit(const storage::StoredMember& stored) {
 }
 
 Result<Damage> examine(const storage::StoredMember& stored, storage::SnapshotFiles& snapshots) {
-  auto newest = storage::newest_state(stored);
-  if (!newest) return std::unexpected(newest.error());
-  Damage damage{.state = std::move(newest->state), .end_unknown = newest->database_damage};
+  auto newest = TRY(storage::newest_state(stored));
+  Damage damage{.state = std::move(newest.state), .end_unknown = newest.database_damage};
   const codec::StableState& state = damage.state;
   if (state.notes.features.level > kv::kFeatureLevel) {
     return failure("a newer version has written this directory, at feature level " +
@@ -182,22 +181,19 @@ Result<Damage> examine(const storage::StoredMember& stored, storage::SnapshotFil
   const raft::FeatureNote& features = has_database ? stored.features : state.notes.features;
   damage.has_access_control = features.access_index != raft::Index();
   damage.feature_level = features.level;
-  const auto snapshot = storage::newest_intact_snapshot(snapshots, state.cluster_id);
-  if (!snapshot) return std::unexpected(snapshot.error());
+  const auto snapshot = TRY(storage::newest_intact_snapshot(snapshots, state.cluster_id));
   damage.holdings = {.cluster_id = state.cluster_id,
                      .self = state.self,
                      .term = state.hard_state.term,
                      .members = state.notes.members};
-  const raft::LogPosition covered = snapshot->value_or(raft::SnapshotFile()).position;
+  const raft::LogPosition covered = snapshot.value_or(raft::SnapshotFile()).position;
   damage.snapshot_index = covered.index;
-  if (state.hard_state.distrusted <= damage.snapshot_index) damage.holdings.snapshot = *snapshot;
+  if (state.hard_state.distrusted <= damage.snapshot_index) damage.holdings.snapshot = snapshot;
   if (has_database) examine_log(stored, covered, damage);
   if (!damage.holdings.members)
     damage.holdings.members = stored_members(stored, snapshots, state.cluster_id);
   if (!damage.doubted_end) return damage;
-  auto fetched = load_fetched(snapshots, state);
-  if (!fetched) return std::unexpected(fetched.error());
-  damage.fetched = *std::move(fetched);
+  damage.fetched = TRY(load_fetched(snapshots, state));
   return damage;
 }
 
@@ -210,21 +206,20 @@ void mend_with(Mends& mends, raft::ClusterId cluster_id, const Fetched& fetched)
 Result<void> add_fetched(storage::StoredMember& stored, storage::SnapshotFiles& snapshots) {
   const auto newest = storage::newest_state(stored);
   if (!stored.last_commit_torn || !newest) return {};
-  const auto fetched = load_fetched(snapshots, newest->state);
-  if (!fetched) return std::unexpected(fetched.error());
-  if (!*fetched) return {};
+  const auto fetched = TRY(load_fetched(snapshots, newest->state));
+  if (!fetched) return {};
   Mends mends;
-  mend_with(mends, newest->state.cluster_id, **fetched);
+  mend_with(mends, newest->state.cluster_id, *fetched);
   const std::optional<raft::LogPosition> damaged = stored.damaged_commit;
   add_mends(stored, mends);
   stored.last_commit_torn = true;
   // Entries of an earlier term may be a dead end, and a snapshot may have come after the file.
-  const std::vector<raft::Entry>& entries = (*fetched)->entries;
+  const std::vector<raft::Entry>& entries = fetched->entries;
   const bool is_sure = !entries.empty() && entries.back().term == newest->state.hard_state.term;
-  raft::Index end = is_sure ? entries.back().index : (*fetched)->after.index;
+  raft::Index end = is_sure ? entries.back().index : fetched->after.index;
   if (const auto snapshot = storage::newest_snapshot_meta(snapshots, newest->state.cluster_id))
     end = std::max(end, snapshot->position.index);
-  if ((*fetched)->acknowledged > end) stored.write_ahead_damage = kAcknowledgedCommitLost;
+  if (fetched->acknowledged > end) stored.write_ahead_damage = kAcknowledgedCommitLost;
   if (damaged && damaged->index > end) stored.write_ahead_damage = storage::kLastCommitDamaged;
   return {};
 }
@@ -241,7 +236,7 @@ void add_mends(storage::StoredMember& stored, const Mends& mends) {
       bool replaced = record.index <= mends.discarded;
       for (; next != mends.records.end() && next->first <= record.index; ++next) {
         replaced |= next->first == record.index;
-        if (Result<void> taken = take({next->first, next->second}); !taken) return taken;
+        TRY(take({next->first, next->second}));
       }
       return replaced ? Result<void>() : take(record);
     });

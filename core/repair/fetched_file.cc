@@ -45,13 +45,12 @@ Result<Fetched> read_fetched(const codec::StableState& state, proto::RepairFetch
                         raft::Term(from.getAfter().getTerm())};
   Fetched fetched{end, from.getFollowsSnapshot(), {}, raft::Index(from.getAcknowledged())};
   for (const auto each : from.getEntries()) {
-    auto entry = codec::read_entry(each, buffer);
-    if (!entry) return std::unexpected(entry.error());
-    if (entry->index.previous() != end.index || entry->term < end.term ||
-        entry->term > state.hard_state.term)
+    auto entry = TRY(codec::read_entry(each, buffer));
+    if (entry.index.previous() != end.index || entry.term < end.term ||
+        entry.term > state.hard_state.term)
       return failure("the entries do not continue the log");
-    end = {entry->index, entry->term};
-    fetched.entries.push_back(*std::move(entry));
+    end = {entry.index, entry.term};
+    fetched.entries.push_back(std::move(entry));
   }
   return fetched;
 }
@@ -77,15 +76,12 @@ Result<std::optional<Fetched>> load_fetched(storage::SnapshotFiles& files,
                                             const codec::StableState& state) {
   // The last entry may exceed the size of a commit, and so may the encoding.
   constexpr std::uint64_t kMostBytes = 8 * storage::kTornBytesMost;
-  const auto names = files.list();
-  if (!names) return std::unexpected(names.error());
-  if (std::ranges::count(*names, kFetchedFile) == 0) return std::nullopt;
-  const Result<std::uint64_t> size = files.size_bytes(kFetchedFile);
-  if (!size) return std::unexpected(size.error());
-  if (*size > kMostBytes) return std::nullopt;
-  const Result<Bytes> frame = files.read(kFetchedFile, 0, *size + 1);
-  if (!frame) return std::unexpected(frame.error());
-  auto message = codec::open_frame(*frame);
+  const auto names = TRY(files.list());
+  if (std::ranges::count(names, kFetchedFile) == 0) return std::nullopt;
+  const std::uint64_t size = TRY(files.size_bytes(kFetchedFile));
+  if (size > kMostBytes) return std::nullopt;
+  const Bytes frame = TRY(files.read(kFetchedFile, 0, size + 1));
+  auto message = codec::open_frame(frame);
   if (!message) return std::nullopt;
   auto fetched = wire::read_flat<proto::RepairFetched>(*std::move(message),
                                                        std::bind_front(read_fetched, state));
@@ -94,11 +90,10 @@ Result<std::optional<Fetched>> load_fetched(storage::SnapshotFiles& files,
 
 // Needs no sync, since a file that returns has an old boot.
 Result<void> remove_fetched(storage::SnapshotFiles& files) {
-  const auto names = files.list();
-  if (!names) return std::unexpected(names.error());
-  for (const std::string& name : *names) {
+  const auto names = TRY(files.list());
+  for (const std::string& name : names) {
     if (name != kFetchedFile && name != kUnfinishedFetchedFile) continue;
-    if (Result<void> removed = files.remove(name); !removed) return removed;
+    TRY(files.remove(name));
   }
   return {};
 }

@@ -54,10 +54,9 @@ Result<Hole> read_hole(proto::RepairHole::Reader from) {
 }
 
 Result<Question> read_question(proto::RepairQuestion::Reader from) {
-  auto id = codec::read_server_id(from.getServerId());
-  if (!id) return std::unexpected(id.error());
+  auto id = TRY(codec::read_server_id(from.getServerId()));
   Question question{.cluster_id = raft::ClusterId(from.getClusterId()),
-                    .from = {*std::move(id), raft::Incarnation(from.getIncarnation())},
+                    .from = {std::move(id), raft::Incarnation(from.getIncarnation())},
                     .keeps_log = from.getKeepsLog(),
                     .offset = from.getOffset()};
   if (from.hasSnapshot()) question.snapshot = read_file(from.getSnapshot());
@@ -67,9 +66,7 @@ Result<Question> read_question(proto::RepairQuestion::Reader from) {
     if (question.tail->after.index.value() == UINT64_MAX) return failure("the tail is invalid");
   }
   if (!from.hasHole()) return question;
-  auto hole = read_hole(from.getHole());
-  if (!hole) return std::unexpected(hole.error());
-  question.hole = *std::move(hole);
+  question.hole = TRY(read_hole(from.getHole()));
   return question;
 }
 
@@ -81,25 +78,21 @@ Result<Answer> read_answer(proto::RepairAnswer::Reader from, const Bytes& buffer
                 .chunk = Bytes::copy_of(wire::as_view(from.getChunk()))};
   if (from.hasSnapshot()) answer.snapshot = read_file(from.getSnapshot());
   if (from.hasMembers()) {
-    auto members = codec::read_configuration(from.getMembers());
-    if (!members) return std::unexpected(members.error());
-    answer.members = *std::move(members);
+    answer.members = TRY(codec::read_configuration(from.getMembers()));
   }
   if (from.hasTail()) {
     const auto tail = from.getTail();
-    auto id = codec::read_server_id(tail.getServerId());
-    if (!id) return std::unexpected(id.error());
-    answer.tail = {{*std::move(id), raft::Incarnation(tail.getIncarnation())},
+    auto id = TRY(codec::read_server_id(tail.getServerId()));
+    answer.tail = {{std::move(id), raft::Incarnation(tail.getIncarnation())},
                    raft::Term(tail.getTerm()),
                    read_position(tail.getEnd())};
   }
   if (answer.leads && !answer.members) return failure("a leader has no members");
   for (const auto each : from.getEntries()) {
-    auto entry = codec::read_entry(each, buffer);
-    if (!entry) return std::unexpected(entry.error());
-    if (!answer.entries.empty() && entry->index.previous() != answer.entries.back().index)
+    auto entry = TRY(codec::read_entry(each, buffer));
+    if (!answer.entries.empty() && entry.index.previous() != answer.entries.back().index)
       return failure("the entries are not consecutive");
-    answer.entries.push_back(*std::move(entry));
+    answer.entries.push_back(std::move(entry));
   }
   return answer;
 }
@@ -149,9 +142,8 @@ Bytes encode_answer(const Answer& answer) {
 }
 
 Result<Answer> decode_answer(const Bytes& frame) {
-  auto message = codec::open_frame(frame);
-  if (!message) return std::unexpected(message.error());
-  return wire::read_flat<proto::RepairAnswer>(*std::move(message), read_answer);
+  auto message = TRY(codec::open_frame(frame));
+  return wire::read_flat<proto::RepairAnswer>(std::move(message), read_answer);
 }
 
 }  // namespace anchor::repair

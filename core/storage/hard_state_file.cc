@@ -96,9 +96,7 @@ bool more_recent(const codec::StableState& a, const codec::StableState& b) {
 }
 
 Result<HardStateFile> read_hard_state_file(const Bytes& file) {
-  if (const Result<void> checked = check_header(file.view()); !checked) {
-    return std::unexpected(checked.error());
-  }
+  TRY(check_header(file.view()));
   std::optional<Slot> newest;
   std::uint64_t last_sequence = 0;
   bool damaged = false;

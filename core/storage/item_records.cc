@@ -102,9 +102,8 @@ Result<std::vector<ItemRecord>> records_in(ByteView bytes, bool are_undos,
                                            const kv::Compression& compression) {
   std::vector<ItemRecord> records;
   for (ItemRecordReader reader(bytes); !reader.at_end();) {
-    Result<ItemRecord> record = reader.next(are_undos, compression);
-    if (!record) return std::unexpected(record.error());
-    records.push_back(*std::move(record));
+    ItemRecord record = TRY(reader.next(are_undos, compression));
+    records.push_back(std::move(record));
   }
   kv::ValueHasher hasher;
   for (ItemRecord& each : records) {
@@ -118,21 +117,19 @@ Result<std::vector<ItemRecord>> records_in(ByteView bytes, bool are_undos,
 
 Result<std::vector<kv::ItemRef>> read_item_records(ByteView bytes,
                                                    const kv::Compression& compression) {
-  auto records = records_in(bytes, false, compression);
-  if (!records) return std::unexpected(records.error());
+  auto records = TRY(records_in(bytes, false, compression));
   std::vector<kv::ItemRef> items;
-  items.reserve(records->size());
-  for (ItemRecord& each : *records) items.push_back(each.take_item());
+  items.reserve(records.size());
+  for (ItemRecord& each : records) items.push_back(each.take_item());
   return items;
 }
 
 Result<std::vector<kv::Undo>> read_undo_records(ByteView bytes,
                                                 const kv::Compression& compression) {
-  auto records = records_in(bytes, true, compression);
-  if (!records) return std::unexpected(records.error());
+  auto records = TRY(records_in(bytes, true, compression));
   std::vector<kv::Undo> undos;
-  undos.reserve(records->size());
-  for (ItemRecord& each : *records) undos.push_back({each.revision, each.take_item()});
+  undos.reserve(records.size());
+  for (ItemRecord& each : records) undos.push_back({each.revision, each.take_item()});
   return undos;
 }
 

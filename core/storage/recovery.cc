@@ -98,17 +98,16 @@ Result<void> recover_entries(const StoredMember& stored, const codec::StableStat
   std::optional<raft::LogPosition> previous;
   bool continues = true;
   Result<void> read = stored.records([&](const StoredRecord& record) -> Result<void> {
-    Result<raft::Entry> entry = verified_entry(record, state, previous);
-    if (!entry) return std::unexpected(entry.error());
+    raft::Entry entry = TRY(verified_entry(record, state, previous));
     const bool first = !previous;
-    previous = {entry->index, entry->term};
-    if (first && entry->index > snapshot.index.next())
-      return gap_before(entry->index, snapshot.index);
-    if (entry->index <= snapshot.index) continues = previous == snapshot;
-    if (first && entry->index <= snapshot.index) {
+    previous = {entry.index, entry.term};
+    if (first && entry.index > snapshot.index.next())
+      return gap_before(entry.index, snapshot.index);
+    if (entry.index <= snapshot.index) continues = previous == snapshot;
+    if (first && entry.index <= snapshot.index) {
       raft.base = *previous;
-    } else if (continues || entry->index <= snapshot.index) {
-      replay.add(*std::move(entry));
+    } else if (continues || entry.index <= snapshot.index) {
+      replay.add(std::move(entry));
     }
     return {};
   });
@@ -154,8 +153,7 @@ void keep_mode_of_certificates(const StoredMember& stored, raft::Recovered& reco
 // Restores everything but the log's entries.
 Result<RecoveredMember> recover_base(const StoredMember& stored, const codec::StableState& state,
                                      SnapshotFiles& snapshots) {
-  Result<RecoveredSnapshots> found = recover_snapshots(snapshots, state.cluster_id);
-  if (!found) return std::unexpected(found.error());
+  RecoveredSnapshots found = TRY(recover_snapshots(snapshots, state.cluster_id));
   RecoveredMember member;
   member.raft.cluster_id = state.cluster_id;
   member.raft.self = state.self;
@@ -163,8 +161,8 @@ Result<RecoveredMember> recover_base(const StoredMember& stored, const codec::St
   member.raft.hard_state = state.hard_state;
   member.raft.contradicted = stored.contradicted || state.notes.contradicted;
   member.raft.features = stored.features;
-  member.raft.snapshots.assign(found->files.rbegin(), found->files.rend());
-  member.damaged_snapshots = std::move(found->damaged);
+  member.raft.snapshots.assign(found.files.rbegin(), found.files.rend());
+  member.damaged_snapshots = std::move(found.damaged);
   // If the records are damaged, the leader's will replace them.
   if (stored.member_records) {
     auto records = codec::decode_member_records(state.cluster_id, *stored.member_records);
@@ -175,8 +173,8 @@ Result<RecoveredMember> recover_base(const StoredMember& stored, const codec::St
     member.raft.commit_index =
         decode_commit_index(state.cluster_id, *stored.commit_index).value_or(raft::Index());
   }
-  if (found->newest) {
-    begin_with(*std::move(found->newest), member);
+  if (found.newest) {
+    begin_with(*std::move(found.newest), member);
     keep_mode_of_certificates(stored, member.raft);
   } else if (stored.membership) {
     auto membership = codec::decode_membership(state.cluster_id, *stored.membership);
@@ -241,17 +239,15 @@ Result<NewestState> newest_state(const StoredMember& stored) {
 
 Result<RecoveredMember> recover(const StoredMember& stored, SnapshotFiles& snapshots,
                                 const LogReplay::Options& replay) {
-  const Result<NewestState> newest = newest_state(stored);
-  if (!newest) return std::unexpected(newest.error());
-  if (!newest->database_damage.empty()) return refusal(newest->database_damage);
+  const NewestState newest = TRY(newest_state(stored));
+  if (!newest.database_damage.empty()) return refusal(newest.database_damage);
   if (!stored.write_ahead_damage.empty())
     return refusal(stored.write_ahead_damage + ", so acknowledged entries may be missing");
-  Result<RecoveredMember> member = recover_base(stored, newest->state, snapshots);
+  Result<RecoveredMember> member = recover_base(stored, newest.state, snapshots);
   if (!member) return member;
-  member->copy_damage = newest->copy_damage;
-  const Result<void> read = recover_entries(stored, newest->state, replay, *member);
-  if (!read) return std::unexpected(read.error());
-  if (!member->raft.configuration()) member->raft.base_configuration = newest->state.notes.members;
+  member->copy_damage = newest.copy_damage;
+  TRY(recover_entries(stored, newest.state, replay, *member));
+  if (!member->raft.configuration()) member->raft.base_configuration = newest.state.notes.members;
   const raft::Index last = member->raft.last_index();
   if (member->raft.commit_index > last) {
     return refusal("entries " + std::to_string(last.next().value()) + " to " +

@@ -32,7 +32,7 @@ using ReadRecords = std::function<Result<void>(const TakeRecord&)>;
 inline ReadRecords records_in_memory(std::vector<StoredRecord> records) {
   return [records = std::move(records)](const TakeRecord& take) -> Result<void> {
     for (const StoredRecord& record : records) {
-      if (Result<void> taken = take(record); !taken) return taken;
+      TRY(take(record));
     }
     return {};
   };

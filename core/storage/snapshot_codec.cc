@@ -195,32 +195,30 @@ Result<void> SnapshotReader::gather(ByteView bytes) {
   while (!bytes.empty()) {
     if (snapshot_) return failure("unexpected data after its end");
     const std::size_t before = bytes.size();
-    const Result<std::optional<Bytes>> frame = frames_.take(bytes);
-    if (!frame) return std::unexpected(frame.error());
+    const std::optional<Bytes> frame = TRY(frames_.take(bytes));
     size_bytes_ += before - bytes.size();
-    if (!*frame) continue;
-    if (Result<void> taken = take_frame(**frame); !taken) return taken;
+    if (!frame) continue;
+    TRY(take_frame(*frame));
   }
   return {};
 }
 
 Result<void> SnapshotReader::take_frame(const Bytes& bytes) {
-  Result<SnapshotFrame> frame = decode_snapshot_frame(bytes);
-  if (!frame) return std::unexpected(frame.error());
+  SnapshotFrame frame = TRY(decode_snapshot_frame(bytes));
   if (begun_ &&
-      (frame->cluster_id != begun_->meta.cluster_id || frame->position != begun_->meta.position)) {
+      (frame.cluster_id != begun_->meta.cluster_id || frame.position != begun_->meta.position)) {
     return failure("a frame belongs to another snapshot");
   }
-  const auto* header = std::get_if<SnapshotHeader>(&frame->part);
+  const auto* header = std::get_if<SnapshotHeader>(&frame.part);
   if ((header != nullptr) == begun_.has_value()) return failure("its header is out of place");
 
   Result<void> taken;
   if (header != nullptr) {
-    taken = take_part(*frame, *header);
-  } else if (auto* block = std::get_if<SnapshotBlock>(&frame->part)) {
+    taken = take_part(frame, *header);
+  } else if (auto* block = std::get_if<SnapshotBlock>(&frame.part)) {
     taken = take_part(*block);
   } else {
-    taken = take_part(std::get<SnapshotFooter>(frame->part));
+    taken = take_part(std::get<SnapshotFooter>(frame.part));
   }
   frames_hash_ = hash_frame(bytes, frames_hash_);
   return taken;
@@ -259,30 +257,28 @@ Result<void> SnapshotReader::take_content(const SnapshotDictionary& block) {
 }
 
 Result<void> SnapshotReader::take_content(const SnapshotItemRecords& block) {
-  auto items = read_item_records(block.records.view(), begun_->restorer.compression());
-  if (!items) return std::unexpected(items.error());
-  SnapshotItems decoded{*std::move(items)};
+  auto items = TRY(read_item_records(block.records.view(), begun_->restorer.compression()));
+  SnapshotItems decoded{std::move(items)};
   return take_content(decoded);
 }
 
 Result<void> SnapshotReader::take_content(const SnapshotUndoRecords& block) {
-  auto undos = read_undo_records(block.records.view(), begun_->restorer.compression());
-  if (!undos) return std::unexpected(undos.error());
-  SnapshotUndos decoded{*std::move(undos)};
+  auto undos = TRY(read_undo_records(block.records.view(), begun_->restorer.compression()));
+  SnapshotUndos decoded{std::move(undos)};
   return take_content(decoded);
 }
 
 Result<void> SnapshotReader::take_content(SnapshotItems& block) {
   item_count_ += block.items.size();
   for (kv::ItemRef& item : block.items) {
-    if (Result<void> added = begun_->restorer.add(std::move(item)); !added) return added;
+    TRY(begun_->restorer.add(std::move(item)));
   }
   return {};
 }
 
 Result<void> SnapshotReader::take_content(SnapshotChanges& block) {
   for (kv::Change& change : block.changes) {
-    if (Result<void> added = begun_->restorer.add(std::move(change)); !added) return added;
+    TRY(begun_->restorer.add(std::move(change)));
   }
   return {};
 }
@@ -294,14 +290,14 @@ Result<void> SnapshotReader::take_content(SnapshotUndos& block) {
 
 Result<void> SnapshotReader::take_content(SnapshotLeases& block) {
   for (kv::ItemRef& lease : block.leases) {
-    if (Result<void> added = begun_->restorer.add_lease(std::move(lease)); !added) return added;
+    TRY(begun_->restorer.add_lease(std::move(lease)));
   }
   return {};
 }
 
 Result<void> SnapshotReader::take_content(SnapshotSessions& block) {
   for (kv::ItemRef& session : block.sessions) {
-    if (Result<void> added = begun_->restorer.add_session(std::move(session)); !added) return added;
+    TRY(begun_->restorer.add_session(std::move(session)));
   }
   return {};
 }
@@ -313,7 +309,7 @@ Result<void> SnapshotReader::take_content(SnapshotAccess& block) {
 
 Result<void> SnapshotReader::take_content(SnapshotLogins& block) {
   for (kv::ItemRef& login : block.logins) {
-    if (Result<void> added = begun_->restorer.add_login(std::move(login)); !added) return added;
+    TRY(begun_->restorer.add_login(std::move(login)));
   }
   return {};
 }
@@ -327,14 +323,13 @@ Result<void> SnapshotReader::take_part(const SnapshotFooter& footer) {
       begun_->item_count != item_count_) {
     return failure("blocks or items are missing");
   }
-  Result<kv::Store> store = begun_->restorer.finish();
-  if (!store) return std::unexpected(store.error());
-  if (footer.digest != store->digest()) return failure("its digest does not match its data");
+  kv::Store store = TRY(begun_->restorer.finish());
+  if (footer.digest != store.digest()) return failure("its digest does not match its data");
   const SnapshotFile file{.position = begun_->meta.position,
                           .size_bytes = size_bytes_,
                           .checksum = checksum_of(frames_hash_, footer.digest)};
   if (footer.checksum != file.checksum) return failure("its checksum does not match its frames");
-  snapshot_.emplace(std::move(begun_->meta), *std::move(store), file);
+  snapshot_.emplace(std::move(begun_->meta), std::move(store), file);
   return {};
 }
 
@@ -350,30 +345,26 @@ Result<void> SnapshotScan::take(ByteView bytes) {
   while (!bytes.empty()) {
     if (ended_) return failure("unexpected data after its end");
     const std::size_t before = bytes.size();
-    const Result<std::optional<Bytes>> frame = frames_.take(bytes);
-    if (!frame) return std::unexpected(frame.error());
+    const std::optional<Bytes> frame = TRY(frames_.take(bytes));
     summary_.file.size_bytes += before - bytes.size();
-    if (!*frame) continue;
-    if (Result<void> taken = take_frame(**frame); !taken) return taken;
+    if (!frame) continue;
+    TRY(take_frame(*frame));
   }
   return {};
 }
 
 Result<void> SnapshotScan::take_frame(const Bytes& bytes) {
-  const Result<SnapshotFrame> frame = decode_snapshot_frame(bytes);
-  if (!frame) return std::unexpected(frame.error());
-  const bool begins = std::holds_alternative<SnapshotHeader>(frame->part);
+  const SnapshotFrame frame = TRY(decode_snapshot_frame(bytes));
+  const bool begins = std::holds_alternative<SnapshotHeader>(frame.part);
   if (begins == begun_) return failure("its header is out of place");
   if (begins) {
-    summary_.cluster_id = frame->cluster_id;
-    summary_.file.position = frame->position;
-  } else if (frame->cluster_id != summary_.cluster_id ||
-             frame->position != summary_.file.position) {
+    summary_.cluster_id = frame.cluster_id;
+    summary_.file.position = frame.position;
+  } else if (frame.cluster_id != summary_.cluster_id || frame.position != summary_.file.position) {
     return failure("a frame belongs to another snapshot");
   }
   begun_ = true;
-  Result<void> taken =
-      std::visit([this](const auto& part) { return take_part(part); }, frame->part);
+  Result<void> taken = std::visit([this](const auto& part) { return take_part(part); }, frame.part);
   frames_hash_ = hash_frame(bytes, frames_hash_);
   return taken;
 }
@@ -407,12 +398,11 @@ Result<SnapshotSummary> SnapshotScan::finish() const {
 
 Result<SnapshotFile> read_snapshot_footer(raft::ClusterId cluster_id, raft::LogPosition position,
                                           std::uint64_t size_bytes, const Bytes& footer) {
-  const Result<SnapshotFrame> frame = decode_snapshot_frame(footer);
-  if (!frame) return std::unexpected(frame.error());
-  const auto* part = std::get_if<SnapshotFooter>(&frame->part);
+  const SnapshotFrame frame = TRY(decode_snapshot_frame(footer));
+  const auto* part = std::get_if<SnapshotFooter>(&frame.part);
   if (part == nullptr) return failure("it does not end with a footer");
-  if (frame->cluster_id != cluster_id) return failure("it has another cluster id");
-  if (frame->position != position) return failure("it has another log position");
+  if (frame.cluster_id != cluster_id) return failure("it has another cluster id");
+  if (frame.position != position) return failure("it has another log position");
   return SnapshotFile{.position = position, .size_bytes = size_bytes, .checksum = part->checksum};
 }
 

@@ -39,7 +39,7 @@ Positions snapshots_among(const std::vector<std::string>& names) {
 Result<void> remove_unfinished(SnapshotFiles& files, const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     if (!is_unfinished(name)) continue;
-    if (Result<void> removed = files.remove(name); !removed) return removed;
+    TRY(files.remove(name));
   }
   // Sync the directory even if nothing was removed: a killed process may have renamed a snapshot
   // without syncing. If this server relied on that snapshot, compacted the log and then lost power,
@@ -51,9 +51,8 @@ Result<CheckedSnapshot> check_whole(SnapshotFiles& files, raft::ClusterId cluste
                                     raft::LogPosition position) {
   SnapshotCheck check(files, snapshot_name(position), cluster_id, position);
   while (true) {
-    Result<std::optional<CheckedSnapshot>> checked = check.step();
-    if (!checked) return std::unexpected(checked.error());
-    if (*checked) return **std::move(checked);
+    std::optional<CheckedSnapshot> checked = TRY(check.step());
+    if (checked) return *std::move(checked);
   }
 }
 
@@ -62,12 +61,10 @@ Result<std::variant<SnapshotFile, DamagedSnapshot>> identify(SnapshotFiles& file
                                                              raft::ClusterId cluster_id,
                                                              raft::LogPosition position) {
   const std::string name = snapshot_name(position);
-  const Result<std::uint64_t> size = files.size_bytes(name);
-  if (!size) return std::unexpected(size.error());
-  if (*size < kSnapshotFooterBytes) return DamagedSnapshot{name, "it is cut short"};
-  const Result<Bytes> footer = files.read(name, *size - kSnapshotFooterBytes, kSnapshotFooterBytes);
-  if (!footer) return std::unexpected(footer.error());
-  Result<SnapshotFile> file = read_snapshot_footer(cluster_id, position, *size, *footer);
+  const std::uint64_t size = TRY(files.size_bytes(name));
+  if (size < kSnapshotFooterBytes) return DamagedSnapshot{name, "it is cut short"};
+  const Bytes footer = TRY(files.read(name, size - kSnapshotFooterBytes, kSnapshotFooterBytes));
+  Result<SnapshotFile> file = read_snapshot_footer(cluster_id, position, size, footer);
   if (!file) return DamagedSnapshot{name, std::move(file.error().message)};
   return *file;
 }
@@ -105,12 +102,11 @@ SnapshotCheck::SnapshotCheck(SnapshotFiles& files, std::string name, raft::Clust
     : files_(files), name_(std::move(name)), cluster_id_(cluster_id), position_(position) {}
 
 Result<std::optional<CheckedSnapshot>> SnapshotCheck::step() {
-  const Result<Bytes> piece = files_.read(name_, offset_, kPieceBytes);
-  if (!piece) return std::unexpected(piece.error());
-  offset_ += piece->size();
-  Result<void> taken = reader_.take(piece->view());
+  const Bytes piece = TRY(files_.read(name_, offset_, kPieceBytes));
+  offset_ += piece.size();
+  Result<void> taken = reader_.take(piece.view());
   if (!taken) return damaged(std::move(taken.error().message));
-  if (piece->size() == kPieceBytes) return std::nullopt;
+  if (piece.size() == kPieceBytes) return std::nullopt;
   return finish();
 }
 
@@ -124,12 +120,11 @@ CheckedSnapshot SnapshotCheck::finish() {
 
 Result<std::optional<SnapshotFileScan::Outcome>> SnapshotFileScan::step() {
   const std::string name = snapshot_name(position_);
-  const Result<Bytes> piece = files_.read(name, offset_, kPieceBytes);
-  if (!piece) return std::unexpected(piece.error());
-  offset_ += piece->size();
-  if (Result<void> taken = scan_.take(piece->view()); !taken)
+  const Bytes piece = TRY(files_.read(name, offset_, kPieceBytes));
+  offset_ += piece.size();
+  if (Result<void> taken = scan_.take(piece.view()); !taken)
     return DamagedSnapshot{name, std::move(taken.error().message)};
-  if (piece->size() == kPieceBytes) return std::nullopt;
+  if (piece.size() == kPieceBytes) return std::nullopt;
   Result<SnapshotSummary> found = scan_.finish();
   if (!found) return DamagedSnapshot{name, std::move(found.error().message)};
   if (found->cluster_id != cluster_id_ || found->file.position != position_)
@@ -139,9 +134,8 @@ Result<std::optional<SnapshotFileScan::Outcome>> SnapshotFileScan::step() {
 
 Result<std::optional<SnapshotFile>> newest_intact_snapshot(SnapshotFiles& files,
                                                            raft::ClusterId cluster_id) {
-  const auto names = files.list();
-  if (!names) return std::unexpected(names.error());
-  for (const raft::LogPosition& position : snapshots_among(*names)) {
+  const auto names = TRY(files.list());
+  for (const raft::LogPosition& position : snapshots_among(names)) {
     SnapshotFileScan scan(files, cluster_id, position);
     auto scanned = scan.step();
     while (scanned && !*scanned) scanned = scan.step();
@@ -178,30 +172,25 @@ Result<void> remove_unfinished_snapshots(SnapshotFiles& files) {
 }
 
 Result<RecoveredSnapshots> recover_snapshots(SnapshotFiles& files, raft::ClusterId cluster_id) {
-  const auto names = files.list();
-  if (!names) return std::unexpected(names.error());
-  if (const Result<void> removed = remove_unfinished(files, *names); !removed) {
-    return std::unexpected(removed.error());
-  }
+  const auto names = TRY(files.list());
+  TRY(remove_unfinished(files, names));
   RecoveredSnapshots recovered;
-  for (const raft::LogPosition& position : snapshots_among(*names)) {
+  for (const raft::LogPosition& position : snapshots_among(names)) {
     if (!recovered.newest) {
-      Result<CheckedSnapshot> checked = check_whole(files, cluster_id, position);
-      if (!checked) return std::unexpected(checked.error());
-      if (auto* snapshot = std::get_if<Snapshot>(&*checked)) {
+      CheckedSnapshot checked = TRY(check_whole(files, cluster_id, position));
+      if (auto* snapshot = std::get_if<Snapshot>(&checked)) {
         recovered.files.push_back(snapshot->file);
         recovered.newest = std::move(*snapshot);
       } else {
-        recovered.damaged.push_back(std::get<DamagedSnapshot>(*std::move(checked)));
+        recovered.damaged.push_back(std::get<DamagedSnapshot>(std::move(checked)));
       }
       continue;
     }
-    auto identified = identify(files, cluster_id, position);
-    if (!identified) return std::unexpected(identified.error());
-    if (const auto* file = std::get_if<SnapshotFile>(&*identified)) {
+    auto identified = TRY(identify(files, cluster_id, position));
+    if (const auto* file = std::get_if<SnapshotFile>(&identified)) {
       recovered.files.push_back(*file);
     } else {
-      recovered.damaged.push_back(std::get<DamagedSnapshot>(*std::move(identified)));
+      recovered.damaged.push_back(std::get<DamagedSnapshot>(std::move(identified)));
     }
   }
   return recovered;
@@ -210,14 +199,13 @@ Result<RecoveredSnapshots> recover_snapshots(SnapshotFiles& files, raft::Cluster
 // --- Pruning ------------------------------------------------------------------------------------
 
 Result<void> prune_snapshots(SnapshotFiles& files, std::span<const raft::LogPosition> keep) {
-  const auto names = files.list();
-  if (!names) return std::unexpected(names.error());
+  const auto names = TRY(files.list());
   raft::Index newest;
   for (const raft::LogPosition& position : keep) newest = std::max(newest, position.index);
   bool removed_any = false;
-  for (const raft::LogPosition& position : snapshots_among(*names)) {
+  for (const raft::LogPosition& position : snapshots_among(names)) {
     if (position.index > newest || std::ranges::find(keep, position) != keep.end()) continue;
-    if (Result<void> removed = files.remove(snapshot_name(position)); !removed) return removed;
+    TRY(files.remove(snapshot_name(position)));
     removed_any = true;
   }
   if (!removed_any) return {};

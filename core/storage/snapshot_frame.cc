@@ -138,18 +138,16 @@ Result<SnapshotPart> read_header(proto::SnapshotHeader::Reader from) {
     return failure("unsupported format version " + std::to_string(from.getFormatVersion()) +
                    "; this version of anchor uses " + std::to_string(codec::kSnapshotFormat));
   }
-  auto configuration = codec::read_configuration(from.getConfiguration());
-  if (!configuration) return std::unexpected(configuration.error());
-  const auto settings = kv::read_settings(from.getSettings());
-  if (!settings) return std::unexpected(settings.error());
+  auto configuration = TRY(codec::read_configuration(from.getConfiguration()));
+  const auto settings = TRY(kv::read_settings(from.getSettings()));
   return SnapshotHeader{
       .configuration_index = raft::Index(from.getConfigurationIndex()),
-      .configuration = std::move(*configuration),
+      .configuration = std::move(configuration),
       .state = {.revision = kv::Revision(from.getRevision()),
                 .compacted = kv::Revision(from.getCompactedRevision()),
                 .next_lease = kv::LeaseId(from.getNextLease()),
                 .next_session = kv::SessionId(from.getNextSession()),
-                .settings = *settings,
+                .settings = settings,
                 .digest_check = {from.getDigestCheckNumber(), from.getDigestCheckDigest()}},
       .item_count = from.getItemCount()};
 }
@@ -253,17 +251,15 @@ Bytes encode_snapshot_frame(const SnapshotFrame& frame) {
 }
 
 Result<SnapshotFrame> decode_snapshot_frame(const Bytes& frame) {
-  auto message = codec::open_frame(frame);
-  if (!message) return std::unexpected(message.error());
+  auto message = TRY(codec::open_frame(frame));
   return wire::read_flat<proto::SnapshotFrame>(
-      std::move(*message),
+      std::move(message),
       [](proto::SnapshotFrame::Reader from, const Bytes& buffer) -> Result<SnapshotFrame> {
-        auto part = read_part(from, buffer);
-        if (!part) return std::unexpected(part.error());
+        auto part = TRY(read_part(from, buffer));
         return SnapshotFrame{
             .cluster_id = raft::ClusterId(from.getClusterId()),
             .position = {.index = raft::Index(from.getIndex()), .term = raft::Term(from.getTerm())},
-            .part = std::move(*part)};
+            .part = std::move(part)};
       });
 }
 

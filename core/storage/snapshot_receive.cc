@@ -16,21 +16,15 @@ SnapshotReceive::SnapshotReceive(SnapshotFiles& files, raft::ClusterId cluster_i
 Result<bool> SnapshotReceive::write(std::uint64_t offset, ByteView bytes) {
   if (offset != received_bytes_ || bytes.size() > file_.size_bytes - received_bytes_) return false;
   if (!created_) {
-    if (const Result<void> done = files_.create(kReceivedPart); !done) {
-      return std::unexpected(done.error());
-    }
+    TRY(files_.create(kReceivedPart));
     created_ = true;
   }
-  if (const Result<void> done = files_.append(kReceivedPart, bytes); !done) {
-    return std::unexpected(done.error());
-  }
+  TRY(files_.append(kReceivedPart, bytes));
   received_bytes_ += bytes.size();
   // Sync in parts: a single sync at the end would take so long that the sender might give up.
   constexpr std::uint64_t kUnsyncedBytesMost = 16 << 20;
   if (received_bytes_ - synced_bytes_ < kUnsyncedBytesMost) return true;
-  if (const Result<void> done = files_.sync(kReceivedPart); !done) {
-    return std::unexpected(done.error());
-  }
+  TRY(files_.sync(kReceivedPart));
   synced_bytes_ = received_bytes_;
   return true;
 }
@@ -72,9 +66,7 @@ Result<std::optional<CheckedSnapshot>> SnapshotReceive::check() {
     result = DamagedSnapshot{std::string(kReceivedPart),
                              "it differs from the snapshot that the leader announced"};
   }
-  if (const Result<void> done = files_.remove(kReceivedPart); !done) {
-    return std::unexpected(done.error());
-  }
+  TRY(files_.remove(kReceivedPart));
   return checked;
 }
 

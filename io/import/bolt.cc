@@ -155,24 +155,22 @@ Result<std::optional<std::string_view>> Bolt::find_bucket(std::string_view name)
     if (key == name) found = value;
     return Result<void>();
   });
-  if (const auto walked = walk.page(root_, 0); !walked) return std::unexpected(walked.error());
+  TRY(walk.page(root_, 0));
   return found;
 }
 
 Result<bool> Bolt::has_bucket(std::string_view name) const {
-  const auto found = find_bucket(name);
-  if (!found) return std::unexpected(found.error());
-  return found->has_value();
+  const auto found = TRY(find_bucket(name));
+  return found.has_value();
 }
 
 Result<void> Bolt::for_each(std::string_view bucket, const Visit& visit) const {
-  const auto found = find_bucket(bucket);
-  if (!found) return std::unexpected(found.error());
-  if (!*found) return {};
-  if ((*found)->size() < kBoltBucketBytes) return bolt_damage("a bucket is truncated");
-  const std::uint64_t root = little_endian(**found, 0, 8);
+  const auto found = TRY(find_bucket(bucket));
+  if (!found) return {};
+  if (found->size() < kBoltBucketBytes) return bolt_damage("a bucket is truncated");
+  const std::uint64_t root = little_endian(*found, 0, 8);
   Walk walk(*this, /*buckets=*/false, visit);
-  return root == 0 ? walk.elements((*found)->substr(kBoltBucketBytes), 0) : walk.page(root, 0);
+  return root == 0 ? walk.elements(found->substr(kBoltBucketBytes), 0) : walk.page(root, 0);
 }
 
 std::uint64_t big_endian_number(std::string_view bytes) {
@@ -199,17 +197,16 @@ std::string sha256_releasing_pages(std::string_view bytes) {
 
 Result<MappedFile> MappedFile::open(const std::string& path) {
   // O_NONBLOCK keeps a named pipe from blocking the call.
-  auto file = File::open(path, O_RDONLY | O_NONBLOCK);
-  if (!file) return std::unexpected(file.error());
+  auto file = TRY(File::open(path, O_RDONLY | O_NONBLOCK));
   struct stat status{};
-  if (::fstat(file->descriptor(), &status) != 0 || !S_ISREG(status.st_mode))
+  if (::fstat(file.descriptor(), &status) != 0 || !S_ISREG(status.st_mode))
     return failure(path + " is not a regular file");
-  if (const auto locked = file->lock_for_reading(); !locked) return std::unexpected(locked.error());
+  TRY(file.lock_for_reading());
   const auto size = static_cast<std::size_t>(status.st_size);
   void* map =
-      size == 0 ? nullptr : ::mmap(nullptr, size, PROT_READ, MAP_SHARED, file->descriptor(), 0);
+      size == 0 ? nullptr : ::mmap(nullptr, size, PROT_READ, MAP_SHARED, file.descriptor(), 0);
   if (map == MAP_FAILED) return std::unexpected(system_error("cannot map " + path, errno));
-  return MappedFile(*std::move(file), map, size);
+  return MappedFile(std::move(file), map, size);
 }
 
 void MappedFile::Unmap::operator()(char* map) const {

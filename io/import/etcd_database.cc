@@ -23,12 +23,11 @@ struct EtcdState {
   std::map<std::string_view, std::string_view> newest{};  // the last record of each existing key
 
   Result<void> add_lease(std::string_view /*id*/, std::string_view record) {
-    const auto lease = read_protobuf(record);
-    if (!lease) return std::unexpected(lease.error());
-    const std::uint64_t id = lease->numbers[kEtcdLeaseId];
+    const auto lease = TRY(read_protobuf(record));
+    const std::uint64_t id = lease.numbers[kEtcdLeaseId];
     leases[id] =
         keys.etcd_lease(static_cast<std::int64_t>(id),
-                        1000 * std::min(lease->numbers[kEtcdTtlSeconds], UINT64_MAX / 1000));
+                        1000 * std::min(lease.numbers[kEtcdTtlSeconds], UINT64_MAX / 1000));
     return {};
   }
 
@@ -37,15 +36,14 @@ struct EtcdState {
     const bool deletes = revision.size() == 18 && revision.back() == 't';
     if ((revision.size() != 17 && !deletes) || revision[8] != '_')
       return failure("a record is damaged: its key is not a revision");
-    const auto change = read_protobuf(record);
-    if (!change) return std::unexpected(change.error());
+    const auto change = TRY(read_protobuf(record));
     keys.reach(kv::Revision(big_endian_number(revision)));
     // A restore with --bump-revision leaves a record that has only its revision.
     if (record.empty()) return {};
     if (deletes) {
-      newest.erase(change->bytes[kEtcdKey]);
+      newest.erase(change.bytes[kEtcdKey]);
     } else {
-      newest[change->bytes[kEtcdKey]] = record;
+      newest[change.bytes[kEtcdKey]] = record;
     }
     return {};
   }
@@ -98,11 +96,10 @@ using BucketRecords = std::map<std::string_view, std::string_view>;
 
 Result<BucketRecords> records_of(const Bolt& database, std::string_view bucket) {
   BucketRecords records;
-  const auto read = database.for_each(bucket, [&](auto key, auto value) -> Result<void> {
+  TRY(database.for_each(bucket, [&](auto key, auto value) -> Result<void> {
     records.emplace(key, value);
     return {};
-  });
-  if (!read) return std::unexpected(read.error());
+  }));
   return records;
 }
 
@@ -143,27 +140,25 @@ Result<bool> has_etcd_run(const Bolt& database, const storage::Snapshot& state, 
 // Reads what anchor has added to a file of its own. etcd keeps these buckets but does not update
 // them, so they count only until an etcd has run.
 Result<void> read_anchor_part(const Bolt& database, EtcdOrigin origin, EtcdState& state) {
-  auto own = records_of(database, kAnchorBucket);
-  if (!own) return std::unexpected(own.error());
-  if (own->empty()) return {};
+  auto own = TRY(records_of(database, kAnchorBucket));
+  if (own.empty()) return {};
   storage::SnapshotReader reader;
   std::uint64_t level = kv::kFeatureLevel;
-  while (level >= kv::kLowestLevel && !own->contains(anchor_state_key(level))) --level;
-  const auto stored = own->find(anchor_state_key(level));
-  if (stored == own->end()) return failure("anchor's part lacks the settings and users");
+  while (level >= kv::kLowestLevel && !own.contains(anchor_state_key(level))) --level;
+  const auto stored = own.find(anchor_state_key(level));
+  if (stored == own.end()) return failure("anchor's part lacks the settings and users");
   const Result<void> taken = reader.take(as_bytes(stored->second));
   const auto snapshot = taken ? reader.finish() : std::unexpected(taken.error());
   if (!snapshot) return failure("anchor's part cannot be read: " + snapshot.error().message);
-  const Result<bool> outdated = has_etcd_run(database, *snapshot, origin);
-  if (!outdated) return std::unexpected(outdated.error());
-  if (*outdated) {
+  const bool outdated = TRY(has_etcd_run(database, *snapshot, origin));
+  if (outdated) {
     state.keys.note(
         "etcd has used this database since anchor wrote it, so only etcd's users count: anchor's "
         "tokens, other permissions and settings are not restored");
     return {};
   }
   std::optional<std::string> retired;
-  if (const auto found = own->find(kAnchorRetiredDictionaryKey); found != own->end()) {
+  if (const auto found = own.find(kAnchorRetiredDictionaryKey); found != own.end()) {
     if (found->second.size() > kv::Compression::kDictionaryBytes)
       return failure("anchor's part has a dictionary that is too large");
     retired = found->second;
@@ -172,7 +167,7 @@ Result<void> read_anchor_part(const Bolt& database, EtcdOrigin origin, EtcdState
                          snapshot->store.sessions().next_id(),
                          snapshot->store.compression().rules().excluded, std::move(retired)});
   state.keys.set_access(snapshot->store.access());
-  const kv::LeaseId next(big_endian_number((*own)[kAnchorNextLeaseKey]));
+  const kv::LeaseId next(big_endian_number(own[kAnchorNextLeaseKey]));
   if (next == kv::LeaseId()) return failure("anchor's part lacks the id of the next lease");
   return read_anchor_leases(database, next, state);
 }
@@ -191,13 +186,12 @@ Result<void> add_etcd_role(kv::Access& access, std::string_view name, std::strin
     role.rights = {kv::Right::kRoot};
   }
   const auto add_permission = [&role](std::string_view message) -> Result<void> {
-    const auto fields = read_protobuf(message);
-    if (!fields) return std::unexpected(fields.error());
-    const std::uint64_t type = fields->numbers[kEtcdType];
+    const auto fields = TRY(read_protobuf(message));
+    const std::uint64_t type = fields.numbers[kEtcdType];
     if (type > EtcdPermission::kReadWrite) return failure("a permission has an unknown type");
     const kv::GrantKeys grant = EtcdPermission{static_cast<EtcdPermission::Type>(type),
-                                               std::string(fields->bytes[kEtcdFirstKey]),
-                                               std::string(fields->bytes[kEtcdRangeEnd])}
+                                               std::string(fields.bytes[kEtcdFirstKey]),
+                                               std::string(fields.bytes[kEtcdRangeEnd])}
                                     .granted_to({});
     if (grant.reads && !grant.keys.empty()) role.read.push_back(grant.keys);
     if (grant.writes && !grant.keys.empty()) role.write.push_back(grant.keys);
@@ -215,12 +209,10 @@ Result<void> add_etcd_user(kv::Access& access, std::string_view name, std::strin
     user.roles.emplace_back(role);
     return {};
   };
-  const auto fields = read_protobuf(record, add_role, kEtcdRoles);
-  if (!fields) return std::unexpected(fields.error());
-  const auto options = read_protobuf(fields->bytes[kEtcdOptions]);
-  if (!options) return std::unexpected(options.error());
+  const auto fields = TRY(read_protobuf(record, add_role, kEtcdRoles));
+  const auto options = TRY(read_protobuf(fields.bytes[kEtcdOptions]));
   // With the option no_password, etcd stores a password but refuses it.
-  if (options->numbers[1] == 0) user.password_hash = fields->bytes[kEtcdPassword];
+  if (options.numbers[1] == 0) user.password_hash = fields.bytes[kEtcdPassword];
   if (!user.password_hash.empty() && !is_bcrypt_hash(user.password_hash))
     return failure("its password is not a bcrypt hash with a cost of at most 14");
   return change_access(access, {std::move(user), as_etcd});

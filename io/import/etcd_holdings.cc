@@ -26,9 +26,8 @@ struct EtcdTables {
     constexpr std::uint64_t kCorruptAlarm = 2;
     EtcdTables tables;
     Result<void> read = database.for_each("members", [&](auto, auto record) -> Result<void> {
-      auto member = parse_etcd_member(record);
-      if (!member) return std::unexpected(member.error());
-      tables.members[member->id] = *member;
+      auto member = TRY(parse_etcd_member(record));
+      tables.members[member.id] = member;
       return {};
     });
     const auto add_lease = [&](std::string_view id, std::string_view) -> Result<void> {
@@ -36,9 +35,8 @@ struct EtcdTables {
       return {};
     };
     const auto add_alarm = [&](std::string_view key, std::string_view) -> Result<void> {
-      const auto alarm = read_protobuf(key);
-      if (!alarm) return std::unexpected(alarm.error());
-      if (alarm->numbers[2] == kCorruptAlarm) tables.corrupt_members.insert(alarm->numbers[1]);
+      const auto alarm = TRY(read_protobuf(key));
+      if (alarm.numbers[2] == kCorruptAlarm) tables.corrupt_members.insert(alarm.numbers[1]);
       return {};
     };
     if (read) read = database.for_each("lease", add_lease);
@@ -126,13 +124,10 @@ Result<std::vector<std::string>> etcd_log_files(const std::filesystem::path& fol
 
 Result<EtcdHoldings> read_etcd_holdings(const std::filesystem::path& folder, const Bolt& database,
                                         EtcdLog& log) {
-  const auto files = etcd_log_files(folder / "wal");
-  if (!files) return std::unexpected(files.error());
-  for (const std::string& path : *files) {
-    const auto file = MappedFile::open(path);
-    if (!file) return std::unexpected(file.error());
-    if (const auto added = log.add_file(file->bytes()); !added)
-      return error_at(path, added.error());
+  const auto files = TRY(etcd_log_files(folder / "wal"));
+  for (const std::string& path : files) {
+    const auto file = TRY(MappedFile::open(path));
+    if (const auto added = log.add_file(file.bytes()); !added) return error_at(path, added.error());
   }
   const auto base = log.base();
   if (!base) return error_at(folder / "wal", base.error());
@@ -153,11 +148,10 @@ Result<EtcdHoldings> read_etcd_holdings(const std::filesystem::path& folder, con
 
 Result<std::uint64_t> consistent_index_of(const Bolt& database) {
   std::uint64_t index = 0;
-  const auto read = database.for_each("meta", [&index](auto name, auto value) -> Result<void> {
+  TRY(database.for_each("meta", [&index](auto name, auto value) -> Result<void> {
     if (name == "consistent_index") index = big_endian_number(value);
     return {};
-  });
-  if (!read) return std::unexpected(read.error());
+  }));
   return index;
 }
 
@@ -165,19 +159,18 @@ Result<EtcdHoldings> holdings_of(const Bolt& database, const EtcdLog& log,
                                  const EtcdSnapshotFile& snapshot) {
   const auto tables = EtcdTables::read(database);
   const auto consistent = tables ? consistent_index_of(database) : std::unexpected(tables.error());
-  const auto base = consistent ? log.base() : std::unexpected(consistent.error());
-  if (!base) return std::unexpected(base.error());
+  const auto base = TRY(consistent ? log.base() : std::unexpected(consistent.error()));
   EtcdHoldings holdings{.cluster = log.cluster(), .member = log.member()};
   if (log.is_restored()) {
     // The database's own index may be that of the cluster which has saved the snapshot.
-    holdings.consistent_index = holdings.applied_index = base->index;
+    holdings.consistent_index = holdings.applied_index = base.index;
   } else if (tables->corrupt_members.contains(log.member())) {
     return failure("etcd has raised the alarm CORRUPT for this member");
   } else {
     holdings.consistent_index = holdings.applied_index = *consistent;
     // A follower may have stopped before it installed the leader's database.
-    if (base->index > *consistent) holdings.last_write = base->index;
-    if (base->index <= *consistent)
+    if (base.index > *consistent) holdings.last_write = base.index;
+    if (base.index <= *consistent)
       holdings.applied_index = applied_index_of(log, *tables, *consistent);
     for (const EtcdEntry& entry : log.entries()) {
       std::uint64_t& last =
@@ -185,23 +178,19 @@ Result<EtcdHoldings> holdings_of(const Bolt& database, const EtcdLog& log,
       if (entry.index > *consistent) last = std::max(last, entry.index);
     }
   }
-  holdings.log_end = end_of_log(log, std::max(holdings.applied_index, base->index));
-  auto members = etcd_members_at(holdings.applied_index, snapshot, log, tables->members);
-  if (!members) return std::unexpected(members.error());
-  holdings.members = *std::move(members);
+  holdings.log_end = end_of_log(log, std::max(holdings.applied_index, base.index));
+  holdings.members = TRY(etcd_members_at(holdings.applied_index, snapshot, log, tables->members));
   return holdings;
 }
 
 Result<EtcdMemberData> read_etcd_member(const std::filesystem::path& folder) {
   const std::string path = folder / "snap" / "db";
-  auto file = MappedFile::open(path);
-  if (!file) return std::unexpected(file.error());
-  const auto database = Bolt::open(file->bytes());
+  auto file = TRY(MappedFile::open(path));
+  const auto database = Bolt::open(file.bytes());
   const auto index = database ? consistent_index_of(*database) : std::unexpected(database.error());
   if (!index) return error_at(path, index.error());
   EtcdLog log(*index);
-  auto holdings = read_etcd_holdings(folder, *database, log);
-  if (!holdings) return std::unexpected(holdings.error());
+  auto holdings = TRY(read_etcd_holdings(folder, *database, log));
   KeySet keys(KeySet::Renaming{});
   keys.allow_compression();
   const Result<void> read = read_etcd(
@@ -214,9 +203,9 @@ Result<EtcdMemberData> read_etcd_member(const std::filesystem::path& folder) {
   const auto store = keys.to_store_with_exactly(kComparedSettings);
   if (!store) return error_at(path, store.error());
   // Each voter trains its own dictionary, or none. All then get the source's.
-  if (log.is_restored()) holdings->restored_digest = store->digest_before_compression();
-  holdings->size = {store->size_bytes(), store->stored_bytes()};
-  return EtcdMemberData{*std::move(file), *std::move(holdings), std::move(keys)};
+  if (log.is_restored()) holdings.restored_digest = store->digest_before_compression();
+  holdings.size = {store->size_bytes(), store->stored_bytes()};
+  return EtcdMemberData{std::move(file), std::move(holdings), std::move(keys)};
 }
 
 }  // namespace anchor::io

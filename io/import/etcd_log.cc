@@ -71,10 +71,9 @@ Result<std::optional<EtcdEntry>> read_etcd_request(std::string_view message) {
       return {};
     const bool grants = value.field == kRequestGrant;
     if (std::exchange(entry, EtcdEntry()) || (!grants && value.field != kRequestRevoke)) return {};
-    const auto lease = read_protobuf(value.bytes.value_or(""));
-    if (!lease) return std::unexpected(lease.error());
+    const auto lease = TRY(read_protobuf(value.bytes.value_or("")));
     entry->kind = grants ? EtcdEntry::Kind::kGrant : EtcdEntry::Kind::kRevoke;
-    entry->subject = lease->numbers[grants ? 2 : 1];
+    entry->subject = lease.numbers[grants ? 2 : 1];
     return {};
   });
   if (!read) return std::unexpected(read.error());
@@ -85,13 +84,12 @@ Result<std::optional<EtcdEntry>> read_etcd_request(std::string_view message) {
 Result<std::optional<EtcdEntry>> read_etcd_member_change(std::string_view message) {
   using enum EtcdEntry::Kind;
   constexpr std::array kKinds{kAddVoter, kRemoveMember, kUpdateMember, kAddLearner};
-  const auto change = read_protobuf(message);
-  if (!change) return std::unexpected(change.error());
-  if (change->numbers[kChangeType] >= kKinds.size())
+  const auto change = TRY(read_protobuf(message));
+  if (change.numbers[kChangeType] >= kKinds.size())
     return failure("a change of members is of an unknown kind");
-  return EtcdEntry{.kind = kKinds[change->numbers[kChangeType]],
-                   .subject = change->numbers[kChangeMember],
-                   .member = std::string(change->bytes[kChangeContext])};
+  return EtcdEntry{.kind = kKinds[change.numbers[kChangeType]],
+                   .subject = change.numbers[kChangeMember],
+                   .member = std::string(change.bytes[kChangeContext])};
 }
 
 // Reads a message ConfState, whose first two fields are the voters and the learners.
@@ -120,11 +118,10 @@ Result<void> EtcdLog::add_file(std::string_view bytes) {
 }
 
 Result<void> EtcdLog::take_record(std::string_view record) {
-  const auto fields = read_protobuf(record);
-  if (!fields) return std::unexpected(fields.error());
-  const std::uint64_t type = fields->numbers[kRecordType];
-  const std::string_view data = fields->bytes[kRecordData];
-  const auto stated = static_cast<std::uint32_t>(fields->numbers[kRecordChecksum]);
+  const auto fields = TRY(read_protobuf(record));
+  const std::uint64_t type = fields.numbers[kRecordType];
+  const std::string_view data = fields.bytes[kRecordData];
+  const auto stated = static_cast<std::uint32_t>(fields.numbers[kRecordChecksum]);
   // Each file begins with the checksum of the earlier ones, which may have been deleted.
   checksum_ =
       type == kChecksumRecord && checksum_ == 0 ? stated : crc32c(as_bytes(data), checksum_);
@@ -132,44 +129,40 @@ Result<void> EtcdLog::take_record(std::string_view record) {
   if (type == kChecksumRecord) return {};
   if (type == kEntryRecord) return take_entry(data);
   if (type == kSnapshotRecord) return take_snapshot(data);
-  const auto message = read_protobuf(data);
-  if (!message) return std::unexpected(message.error());
+  const auto message = TRY(read_protobuf(data));
   if (type == kStateRecord) {
-    commit_index_ = message->numbers[3];
+    commit_index_ = message.numbers[3];
     return {};
   }
   if (type != kMetadataRecord) return failure("a record is of an unknown type");
-  if (member_ != 0 && (member_ != message->numbers[1] || cluster_ != message->numbers[2]))
+  if (member_ != 0 && (member_ != message.numbers[1] || cluster_ != message.numbers[2]))
     return failure("the file belongs to another member");
-  member_ = message->numbers[1];
-  cluster_ = message->numbers[2];
+  member_ = message.numbers[1];
+  cluster_ = message.numbers[2];
   return {};
 }
 
 Result<void> EtcdLog::take_entry(std::string_view message) {
-  const auto fields = read_protobuf(message);
-  if (!fields) return std::unexpected(fields.error());
-  const std::uint64_t type = fields->numbers[kEntryType];
-  const std::uint64_t index = fields->numbers[kEntryIndex];
+  const auto fields = TRY(read_protobuf(message));
+  const std::uint64_t type = fields.numbers[kEntryType];
+  const std::uint64_t index = fields.numbers[kEntryIndex];
   if (type > 1 || index == 0) return failure("an entry is of an unknown kind");
   if (last_index_ == 0 || index - 1 > last_index_ || index < first_index_) first_index_ = index;
   last_index_ = index;
-  last_term_ = fields->numbers[kEntryTerm];
+  last_term_ = fields.numbers[kEntryTerm];
   while (!entries_.empty() && entries_.back().index >= index) entries_.pop_back();
   if (type == 0 && index <= consistent_index_) return {};
-  auto entry = (type == 0 ? read_etcd_request : read_etcd_member_change)(fields->bytes[kEntryData]);
-  if (!entry) return std::unexpected(entry.error());
-  if (*entry) entries_.emplace_back(**std::move(entry)).index = index;
+  auto entry =
+      TRY((type == 0 ? read_etcd_request : read_etcd_member_change)(fields.bytes[kEntryData]));
+  if (entry) entries_.emplace_back(*std::move(entry)).index = index;
   return {};
 }
 
 Result<void> EtcdLog::take_snapshot(std::string_view message) {
-  const auto fields = read_protobuf(message);
-  if (!fields) return std::unexpected(fields.error());
-  EtcdSnapshotRecord snapshot{.index = fields->numbers[1], .term = fields->numbers[2]};
-  auto roles = read_etcd_roles(fields->bytes[3]);
-  if (!roles) return std::unexpected(roles.error());
-  if (snapshot.index == 0 || !roles->empty()) snapshot.roles = *std::move(roles);
+  const auto fields = TRY(read_protobuf(message));
+  EtcdSnapshotRecord snapshot{.index = fields.numbers[1], .term = fields.numbers[2]};
+  auto roles = TRY(read_etcd_roles(fields.bytes[3]));
+  if (snapshot.index == 0 || !roles.empty()) snapshot.roles = std::move(roles);
   snapshots_.push_back(std::move(snapshot));
   return {};
 }
@@ -198,15 +191,14 @@ bool EtcdLog::is_restored() const {
 }
 
 Result<EtcdSnapshotFile> read_etcd_snapshot_file(std::string_view bytes) {
-  const auto file = read_protobuf(bytes);
-  if (!file) return std::unexpected(file.error());
-  if (file->bytes[2].empty() || crc32c(as_bytes(file->bytes[2])) != file->numbers[1])
+  const auto file = TRY(read_protobuf(bytes));
+  if (file.bytes[2].empty() || crc32c(as_bytes(file.bytes[2])) != file.numbers[1])
     return failure("it does not match its checksum");
-  const auto snapshot = read_protobuf(file->bytes[2]);
+  const auto snapshot = read_protobuf(file.bytes[2]);
   const auto metadata = snapshot ? read_protobuf(snapshot->bytes[2]) : snapshot;
-  auto roles = metadata ? read_etcd_roles(metadata->bytes[1]) : std::unexpected(metadata.error());
-  if (!roles) return std::unexpected(roles.error());
-  return EtcdSnapshotFile{*std::move(roles), snapshot->bytes[1]};
+  auto roles =
+      TRY(metadata ? read_etcd_roles(metadata->bytes[1]) : std::unexpected(metadata.error()));
+  return EtcdSnapshotFile{std::move(roles), snapshot->bytes[1]};
 }
 
 std::string foreign_etcd_log(std::string_view data) {
@@ -222,11 +214,9 @@ std::string foreign_etcd_log(std::string_view data) {
 }
 
 Result<std::string_view> data_of_foreign_log(std::string_view bytes) {
-  const auto record = take_etcd_frame(bytes);
-  if (!record) return std::unexpected(record.error());
-  const auto fields = read_protobuf(record->value_or(""));
-  if (!fields) return std::unexpected(fields.error());
-  return fields->bytes[kRecordData];
+  const auto record = TRY(take_etcd_frame(bytes));
+  const auto fields = TRY(read_protobuf(record.value_or("")));
+  return fields.bytes[kRecordData];
 }
 
 }  // namespace anchor::io

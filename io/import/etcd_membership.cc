@@ -47,23 +47,22 @@ Result<void> apply_member_change(const EtcdEntry& entry, const EtcdMembers& stor
     members.erase(entry.subject);
     return {};
   }
-  const auto given = parse_etcd_member(entry.member);
-  if (!given) return std::unexpected(given.error());
+  const auto given = TRY(parse_etcd_member(entry.member));
   const auto has_its_url = [&](const auto& other) {
     return other.first != entry.subject &&
-           std::ranges::find_first_of(other.second.urls.peer, given->urls.peer) !=
+           std::ranges::find_first_of(other.second.urls.peer, given.urls.peer) !=
                other.second.urls.peer.end();
   };
   if (std::ranges::any_of(members, has_its_url)) return {};
   const auto known = members.find(entry.subject);
   if (entry.kind == EtcdEntry::Kind::kUpdateMember) {
-    if (known != members.end()) known->second.urls.peer = given->urls.peer;
-  } else if (given->urls.peer.empty()) {
+    if (known != members.end()) known->second.urls.peer = given.urls.peer;
+  } else if (given.urls.peer.empty()) {
     // The record of a promotion has only the id.
     if (known != members.end()) known->second.is_learner = false;
   } else if (known == members.end() && stored.contains(entry.subject)) {
     EtcdMember& member = members[entry.subject] = stored.at(entry.subject);
-    member.urls.peer = given->urls.peer;
+    member.urls.peer = given.urls.peer;
     member.is_learner = entry.kind == EtcdEntry::Kind::kAddLearner;
   }
   return {};
@@ -101,8 +100,7 @@ Result<std::vector<EtcdMember>> etcd_members_at(std::uint64_t applied,
   }
   for (const EtcdEntry& entry : log.entries()) {
     if (!entry.changes_members() || entry.index <= base || entry.index > applied) continue;
-    if (auto changed = apply_member_change(entry, accepted, members); !changed)
-      return std::unexpected(changed.error());
+    TRY(apply_member_change(entry, accepted, members));
   }
   std::vector<EtcdMember> result;
   for (auto& [id, member] : members) {

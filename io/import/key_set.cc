@@ -156,7 +156,7 @@ Result<kv::Store> KeySet::to_store_with_exactly(const kv::Settings& settings) co
                                 .next_session = origin_ ? origin_->next_session : kv::SessionId(1),
                                 .settings = settings});
   if (origin_ && settings.has(kv::Capability::kCompression)) {
-    if (const auto set = restore_compression(restorer); !set) return std::unexpected(set.error());
+    TRY(restore_compression(restorer));
   }
   // A lease that exists only for its key is left out if the key was skipped or replaced.
   std::set<kv::LeaseId> unused;
@@ -171,8 +171,7 @@ Result<kv::Store> KeySet::to_store_with_exactly(const kv::Settings& settings) co
   }
   for (auto at = leases_.table().tree().begin(); at.valid(); at.next()) {
     if (unused.contains(kv::Leases::lease_of(*at.item())->id)) continue;
-    if (const auto added = restorer.add_lease(at.item()); !added)
-      return std::unexpected(added.error());
+    TRY(restorer.add_lease(at.item()));
   }
   for (auto at = access_->records().begin(); at.valid(); at.next())
     restorer.add_access_record(at.item());

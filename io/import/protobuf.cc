@@ -19,7 +19,7 @@ Result<void> visit_protobuf(std::string_view message,
         reader.skip();
         continue;
       }
-      if (Result<void> visited = visit(value); !visited) return visited;
+      TRY(visit(value));
     }
   } catch (const protozero::exception& error) {
     return failure(std::string("a record is damaged: ") + error.what());

@@ -17,9 +17,8 @@ Result<std::optional<TakeoverMark>> read_takeover_mark(const std::filesystem::pa
   constexpr std::size_t kMostBytes = 1 << 20;
   if (!has_takeover_mark(folder)) return std::nullopt;
   const std::string path = folder / "wal" / kTakeoverMarkFile;
-  const Result<std::string> file = read_small_file(path, kMostBytes);
-  if (!file) return std::unexpected(file.error());
-  const auto data = data_of_foreign_log(*file);
+  const std::string file = TRY(read_small_file(path, kMostBytes));
+  const auto data = data_of_foreign_log(file);
   const auto mark = data ? codec::decode_takeover_mark(Bytes::copy_of(as_bytes(*data)))
                          : std::unexpected(data.error());
   if (!mark) return failure(path + " is damaged: " + mark.error().message);

@@ -79,11 +79,10 @@ std::string to_text(const HostPort& address) {
 }
 
 Result<HostPort> parse_written_address(std::string_view text) {
-  const auto address = without_url(text);
-  if (!address) return std::unexpected(address.error());
-  auto parsed = parse_host_port(*address);
+  const auto address = TRY(without_url(text));
+  auto parsed = parse_host_port(address);
   if (!parsed || !sound_host(parsed->host)) {
-    return failure(quoted(trimmed(text)) + " is not HOST:PORT" + hint(std::string(*address)));
+    return failure(quoted(trimmed(text)) + " is not HOST:PORT" + hint(std::string(address)));
   }
   parsed->host = lower_case_host(parsed->host);
   return parsed;
@@ -94,10 +93,9 @@ Result<std::vector<HostPort>> parse_written_addresses(std::string_view list) {
   std::vector<HostPort> addresses;
   while (true) {
     const std::size_t comma = std::min(list.find(','), list.size());
-    auto address = parse_written_address(list.substr(0, comma));
-    if (!address) return std::unexpected(address.error());
-    if (std::ranges::find(addresses, *address) == addresses.end()) {
-      addresses.push_back(std::move(*address));
+    auto address = TRY(parse_written_address(list.substr(0, comma)));
+    if (std::ranges::find(addresses, address) == addresses.end()) {
+      addresses.push_back(std::move(address));
     }
     list.remove_prefix(std::min(comma + 1, list.size()));
     if (trimmed(list).empty()) return addresses;
@@ -105,9 +103,8 @@ Result<std::vector<HostPort>> parse_written_addresses(std::string_view list) {
 }
 
 Result<HostPort> parse_written_host(std::string_view text) {
-  const auto address = without_url(text);
-  if (!address) return std::unexpected(address.error());
-  std::string host(*address);
+  const auto address = TRY(without_url(text));
+  std::string host(address);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   if (host.contains(':') && !is_ipv6(host)) return parse_written_address(text);
   if (host.empty() || !sound_host(host)) {

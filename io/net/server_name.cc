@@ -41,25 +41,23 @@ std::string server_id_for(std::string_view name) {
 }
 
 Result<void> check_dialled_address(std::string_view text) {
-  const auto parsed = io::parse_host_port(text);
-  if (!parsed) return std::unexpected(parsed.error());
+  const auto parsed = TRY(io::parse_host_port(text));
   // The maximum for a name in DNS. The name is stored with the cluster, and written to logs.
   constexpr std::size_t kLongestHost = 253;
   const auto printable = [](unsigned char c) { return c > 0x20 && c < 0x7f; };
-  if (parsed->host.size() > kLongestHost || !std::ranges::all_of(parsed->host, printable)) {
+  if (parsed.host.size() > kLongestHost || !std::ranges::all_of(parsed.host, printable)) {
     return failure("this is not a valid host name");
   }
-  if (io::is_wildcard(parsed->host)) {
+  if (io::is_wildcard(parsed.host)) {
     return failure(in_quotes(text) + " is a wildcard, not an address to connect to");
   }
   return {};
 }
 
 Result<std::string> parse_dialled_address(std::string_view text) {
-  const auto parsed = io::parse_written_address(text);
-  if (!parsed) return std::unexpected(parsed.error());
-  std::string address = io::to_text(*parsed);
-  if (auto sound = check_dialled_address(address); !sound) return std::unexpected(sound.error());
+  const auto parsed = TRY(io::parse_written_address(text));
+  std::string address = io::to_text(parsed);
+  TRY(check_dialled_address(address));
   return address;
 }
 

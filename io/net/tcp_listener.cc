@@ -80,10 +80,9 @@ Result<std::unique_ptr<TcpListener>> TcpListener::listen_at(uv_loop_t* loop,
                                                             HandleCount& open_handles,
                                                             const std::string& path,
                                                             Handlers handlers) {
-  const Result<int> socket = listen_at_path(path, kBacklog);
-  if (!socket) return std::unexpected(socket.error());
+  const int socket = TRY(listen_at_path(path, kBacklog));
   std::unique_ptr<TcpListener> listener(
-      new TcpListener(loop, open_handles, {*socket}, std::move(handlers)));
+      new TcpListener(loop, open_handles, {socket}, std::move(handlers)));
   listener->path_ = path;
   return listener;
 }

@@ -49,7 +49,7 @@ Result<void> check_socket_path(const std::string& path) {
 }
 
 Result<int> listen_at_path(const std::string& path, int backlog) {
-  if (const auto usable = check_socket_path(path); !usable) return std::unexpected(usable.error());
+  TRY(check_socket_path(path));
   const sockaddr_un address = address_at(path);
   const auto* plain = reinterpret_cast<const sockaddr*>(&address);
   if (is_stale_socket(plain)) ::unlink(path.c_str());

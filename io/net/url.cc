@@ -107,9 +107,8 @@ Result<std::vector<Url>> parse_urls(const std::vector<std::string>& texts, UrlsF
   if (texts.empty() || texts.size() > kMostUrls) return failure("give 1 to 16 URLs");
   std::vector<Url> urls;
   for (const std::string& text : texts) {
-    auto url = parse_url(text, use);
-    if (!url) return std::unexpected(url.error());
-    urls.push_back(*std::move(url));
+    auto url = TRY(parse_url(text, use));
+    urls.push_back(std::move(url));
   }
   return urls;
 }

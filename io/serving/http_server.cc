@@ -106,11 +106,9 @@ Result<void> HttpServer::listen(const std::string& host, std::uint16_t port) {
   const auto failed = [this](const Error& error) {
     if (options_.accept_failed) options_.accept_failed(error);
   };
-  auto listener = TcpListener::listen(
+  listener_ = TRY(TcpListener::listen(
       loop_, open_handles_, host, port,
-      {.failed = failed, .accepted = [this](int socket) { adopt(socket, ++last_id_); }});
-  if (!listener) return std::unexpected(listener.error());
-  listener_ = std::move(*listener);
+      {.failed = failed, .accepted = [this](int socket) { adopt(socket, ++last_id_); }}));
   port_ = listener_->port();
   return {};
 }

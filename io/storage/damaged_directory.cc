@@ -32,8 +32,7 @@ Result<void> make_given_up_folder(const DataDirectory& directory) {
 // After a crash at any moment, the next start finds the damage again, or the new database.
 Result<void> give_up_log(const DataDirectory& directory, const codec::StableState& state) {
   // Comes first, because the database may hold the only intact copy.
-  if (const auto copy = HardStateCopy::create(directory.path(), state); !copy)
-    return std::unexpected(copy.error());
+  TRY(HardStateCopy::create(directory.path(), state));
   const std::string folder = directory.path_of(kGivenUpFolder);
   Result<void> done = make_given_up_folder(directory);
   if (done) done = move_aside(directory.path_of(kDatabaseFile), folder);
@@ -68,39 +67,32 @@ Result<std::unique_ptr<DamagedDirectory>> DamagedDirectory::open(const std::stri
                                                                  Duration grace,
                                                                  std::string_view given_up) {
   std::unique_ptr<DamagedDirectory> opened(new DamagedDirectory(path));
-  Result<storage::StoredMember> stored = opened->read(path);
-  if (!stored) return std::unexpected(stored.error());
-  stored->expected_id = expected_id;
-  Result<repair::Damage> damage = repair::examine(*stored, opened->snapshots_);
-  if (!damage) return std::unexpected(damage.error());
-  damage->gives_up_commit = given_up == damage->commit_name();
-  opened->repair_.emplace(*std::move(damage), opened->snapshots_, grace);
+  storage::StoredMember stored = TRY(opened->read(path));
+  stored.expected_id = expected_id;
+  repair::Damage damage = TRY(repair::examine(stored, opened->snapshots_));
+  damage.gives_up_commit = given_up == damage.commit_name();
+  opened->repair_.emplace(std::move(damage), opened->snapshots_, grace);
   return opened;
 }
 
 Result<void> DamagedDirectory::allow_writes() {
-  Result<SnapshotFiles> snapshots = SnapshotFiles::open(path_);
-  if (!snapshots) return std::unexpected(snapshots.error());
-  snapshots_ = *std::move(snapshots);
+  snapshots_ = TRY(SnapshotFiles::open(path_));
   // A killed process may have renamed a file without syncing, and the repair relies on that file.
   return snapshots_.sync_directory();
 }
 
 Result<storage::StoredMember> DamagedDirectory::read(const std::string& path) {
-  auto opened = open_if_intact(path + "/" + std::string(kDatabaseFile));
-  if (!opened) return std::unexpected(opened.error());
-  if (const auto* damage = std::get_if<std::string>(&*opened)) {
-    auto file = read_file(path + "/" + std::string(kHardStateFile));
-    if (!file) return std::unexpected(file.error());
+  auto opened = TRY(open_if_intact(path + "/" + std::string(kDatabaseFile)));
+  if (const auto* damage = std::get_if<std::string>(&opened)) {
+    auto file = TRY(read_file(path + "/" + std::string(kHardStateFile)));
     return storage::StoredMember{
-        .stable_state = {}, .hard_state_file = *std::move(file), .database_damage = *damage};
+        .stable_state = {}, .hard_state_file = std::move(file), .database_damage = *damage};
   }
-  database_ = std::get<Lmdb>(*std::move(opened));
+  database_ = std::get<Lmdb>(std::move(opened));
   Result<storage::StoredMember> stored = db::read_member(path, *database_);
   if (!stored) return stored;
-  auto move = db::read_write_ahead(path, *database_, *stored);
-  if (!move) return std::unexpected(move.error());
-  if (*move) write_ahead_ = std::move((*move)->items);
+  auto move = TRY(db::read_write_ahead(path, *database_, *stored));
+  if (move) write_ahead_ = std::move(move->items);
   return stored;
 }
 
@@ -126,8 +118,7 @@ Result<OpenedLogStore> DamagedDirectory::finish(const DataDirectory& directory) 
   LogStoreOpening opening{.expected_id = repair_->damage().state.self.id};
   const repair::Outcome& outcome = repair_->outcome().value();
   if (const auto* shortened = std::get_if<repair::Shortened>(&outcome)) {
-    if (const Result<void> done = give_up_log(directory, shortened->state); !done)
-      return std::unexpected(done.error());
+    TRY(give_up_log(directory, shortened->state));
   } else {
     const auto& [mends, doubt] = std::get<repair::Mended>(outcome);
     opening.mends = mends;
@@ -136,15 +127,13 @@ Result<OpenedLogStore> DamagedDirectory::finish(const DataDirectory& directory) 
     make_room_for_start(path_, bytes);
     // A single server's next start must report the commit if this one fails before it does.
     if (doubt && (doubt->timed_out || repair_->damage().alone())) {
-      if (const auto noted = directory.write_file_durably(kUnconfirmedCommitFile, {}); !noted)
-        return std::unexpected(noted.error());
+      TRY(directory.write_file_durably(kUnconfirmedCommitFile, {}));
     }
   }
-  auto opened = LogStore::open(directory, opening);
-  if (!opened) return std::unexpected(opened.error());
-  if (!*opened) return failure(directory.path() + " holds no member's state");
-  give_up_damaged_snapshots(directory, **opened);
-  return **std::move(opened);
+  auto opened = TRY(LogStore::open(directory, opening));
+  if (!opened) return failure(directory.path() + " holds no member's state");
+  give_up_damaged_snapshots(directory, *opened);
+  return *std::move(opened);
 }
 
 void give_up_damaged_snapshots(const DataDirectory& directory, const OpenedLogStore& opened) {

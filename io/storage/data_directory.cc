@@ -41,7 +41,7 @@ std::expected<void, DataDirectoryFailure> make_directories(const std::filesystem
     static_cast<void>(sync_directory(parent.string()));
     return {};
   }
-  if (auto made = make_directories(parent); !made) return made;
+  TRY(make_directories(parent));
   // Another process may have created the directory meanwhile.
   if (::mkdir(path.c_str(), kDirectoryMode) != 0 && errno != EEXIST) {
     return failed("cannot create the directory " + path.string(), errno);
@@ -106,10 +106,10 @@ std::filesystem::path present_path(const File& file) {
 
 // The file's existence is the mark, so it need not be written atomically.
 Result<void> mark_outdated(const File& directory, const std::string& successor) {
-  const auto file = directory.open_within(kOutdatedFile, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW);
-  if (!file) return std::unexpected(file.error());
-  Result<void> done = file->write_at(0, as_bytes(successor + "\n"));
-  if (done) done = file->sync();
+  const auto file =
+      TRY(directory.open_within(kOutdatedFile, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW));
+  Result<void> done = file.write_at(0, as_bytes(successor + "\n"));
+  if (done) done = file.sync();
   if (::fsync(directory.descriptor()) != 0)
     return std::unexpected(system_error("cannot sync it", errno));
   return done;
@@ -148,7 +148,7 @@ DataDirectory::DataDirectory(std::string path, File directory, File file)
 std::expected<DataDirectory, DataDirectoryFailure> DataDirectory::open(const std::string& path) {
   auto directory = open_unchanged(path);
   if (!directory) return directory;
-  if (auto locked = directory->lock_file(); !locked) return std::unexpected(locked.error());
+  TRY(directory->lock_file());
   return directory;
 }
 
@@ -156,7 +156,7 @@ std::expected<DataDirectory, DataDirectoryFailure> DataDirectory::open_unchanged
     const std::string& path) {
   const std::filesystem::path whole = whole_path(path);
   if (whole.empty()) return failed("not a path: " + path, EINVAL);
-  if (auto made = make_directories(whole); !made) return std::unexpected(made.error());
+  TRY(make_directories(whole));
   if (::access(whole.c_str(), W_OK | X_OK) != 0) {
     return failed("cannot write in " + whole.string(), errno);
   }
@@ -174,15 +174,13 @@ std::expected<DataDirectory, DataDirectoryFailure> DataDirectory::open_unchanged
   }
   DataDirectory opened(whole.string(), *std::move(directory), *std::move(again));
   if (!has_entry(opened.path(), "LOCK")) return opened;
-  if (auto locked = opened.lock_file(); !locked) return std::unexpected(locked.error());
+  TRY(opened.lock_file());
   return opened;
 }
 
 std::expected<void, DataDirectoryFailure> DataDirectory::lock_file() {
   if (lock_.file.path() != path_ && !lock_is_lost()) return {};
-  auto file = lock_file_in(path_);
-  if (!file) return std::unexpected(file.error());
-  lock_.file = *std::move(file);
+  lock_.file = TRY(lock_file_in(path_));
   lock_.of_file = FilePlace(lock_.file);
   return {};
 }
@@ -217,12 +215,12 @@ Result<void> DataDirectory::lock_again(const File& database) {
     return was_moved_back ? Result<void>() : check_no_server_files(path_);
   };
   // The first check leaves another server's directory untouched, and the second has the lock.
-  if (Result<void> usable = check_files(); !usable) return usable;
+  TRY(check_files());
   // This process still holds the lock of a directory that has returned.
   std::erase_if(abandoned_, [&](const File& old) { return !FilePlace(old, path_).is_lost(); });
   auto opened = open(path_);
   if (!opened) return plain_error(opened.error());
-  if (Result<void> usable = check_files(); !usable) return usable;
+  TRY(check_files());
   const std::lock_guard guard(*mutex_);
   abandoned_.push_back(std::exchange(lock_, std::move(opened->lock_)).directory);
   return {};

@@ -23,9 +23,7 @@ Result<SnapshotFiles> SnapshotFiles::open(const std::string& data_directory) {
     return std::unexpected(system_error("cannot create the directory " + path, errno));
   }
   // Also if the directory existed: the process that created it may have crashed before its sync.
-  if (const Result<void> synced = io::sync_directory(data_directory); !synced) {
-    return std::unexpected(synced.error());
-  }
+  TRY(io::sync_directory(data_directory));
   return SnapshotFiles(path);
 }
 
@@ -41,21 +39,19 @@ Result<std::optional<File>> SnapshotFiles::find(std::string_view name) const {
 }
 
 Result<std::vector<RemovedFile>> SnapshotFiles::prune(std::span<const raft::LogPosition> keep) {
-  const auto names = list();
-  if (!names) return std::unexpected(names.error());
+  const auto names = TRY(list());
   std::vector<RemovedFile> removed;
-  for (const std::string& name : *names) {
+  for (const std::string& name : names) {
     const auto position = storage::parse_snapshot_name(name);
     if (!position || std::ranges::find(keep, *position) != keep.end()) continue;
     if (auto held = RemovedFile::hold(path_of(name))) removed.push_back(*std::move(held));
   }
-  const Result<void> pruned = storage::prune_snapshots(*this, keep);
-  if (!pruned) return std::unexpected(pruned.error());
+  TRY(storage::prune_snapshots(*this, keep));
   return removed;
 }
 
 Result<std::vector<std::string>> SnapshotFiles::list() {
-  if (const Result<void> own = check_directory(); !own) return std::unexpected(own.error());
+  TRY(check_directory());
   std::vector<std::string> names;
   std::error_code error;
   for (std::filesystem::directory_iterator at(path_, error), end; !error && at != end;
@@ -70,20 +66,18 @@ Result<std::vector<std::string>> SnapshotFiles::list() {
 }
 
 Result<std::uint64_t> SnapshotFiles::size_bytes(std::string_view name) {
-  const Result<File> file = open_to_read(name);
-  if (!file) return std::unexpected(file.error());
-  return file->size_bytes();
+  const File file = TRY(open_to_read(name));
+  return file.size_bytes();
 }
 
 Result<Bytes> SnapshotFiles::read(std::string_view name, std::uint64_t offset,
                                   std::size_t max_bytes) {
-  Result<File> file = open_to_read(name);
-  if (!file) return std::unexpected(file.error());
+  File file = TRY(open_to_read(name));
   const bool expected = !next_pieces_.empty() && next_pieces_.front().name == name &&
                         next_pieces_.front().offset == offset &&
                         next_pieces_.front().max_bytes == max_bytes;
   Result<Bytes> piece =
-      expected ? next_pieces_.front().bytes.get() : read_uncached(*file, offset, max_bytes);
+      expected ? next_pieces_.front().bytes.get() : read_uncached(file, offset, max_bytes);
   expected ? next_pieces_.pop_front() : next_pieces_.clear();
   // Only the loading of a whole snapshot takes pieces of this size.
   constexpr std::size_t kLargePieceBytes = 1 << 20;
@@ -93,7 +87,7 @@ Result<Bytes> SnapshotFiles::read(std::string_view name, std::uint64_t offset,
   }
   // At a start, the log does not need the disk yet.
   const std::size_t ahead = read_only_ ? 4 : 1;
-  const auto shared = std::make_shared<const File>(*std::move(file));
+  const auto shared = std::make_shared<const File>(std::move(file));
   while (next_pieces_.size() < ahead) {
     const std::uint64_t from = offset + (next_pieces_.size() + 1) * max_bytes;
     next_pieces_.emplace_back(
@@ -104,11 +98,10 @@ Result<Bytes> SnapshotFiles::read(std::string_view name, std::uint64_t offset,
 }
 
 Result<void> SnapshotFiles::create(std::string_view name) {
-  if (const Result<void> own = check_directory(); !own) return std::unexpected(own.error());
+  TRY(check_directory());
   close(name);
-  Result<File> file = File::open(path_of(name), O_WRONLY | O_CREAT | O_TRUNC);
-  if (!file) return std::unexpected(file.error());
-  written_.emplace(name, UncachedWriter(*std::move(file)));
+  File file = TRY(File::open(path_of(name), O_WRONLY | O_CREAT | O_TRUNC));
+  written_.emplace(name, UncachedWriter(std::move(file)));
   return {};
 }
 
@@ -122,8 +115,8 @@ Result<void> SnapshotFiles::sync(std::string_view name) {
 }
 
 Result<void> SnapshotFiles::rename(std::string_view from, std::string_view to) {
-  if (const Result<void> own = check_directory(); !own) return std::unexpected(own.error());
-  if (Result<void> flushed = flush(from); !flushed) return flushed;
+  TRY(check_directory());
+  TRY(flush(from));
   if (std::rename(path_of(from).c_str(), path_of(to).c_str()) != 0) {
     return std::unexpected(system_error("cannot rename " + path_of(from), errno));
   }
@@ -134,7 +127,7 @@ Result<void> SnapshotFiles::rename(std::string_view from, std::string_view to) {
 Result<void> SnapshotFiles::remove(std::string_view name) {
   if (read_only_) return {};
   close(name);
-  if (const Result<void> own = check_directory(); !own) return std::unexpected(own.error());
+  TRY(check_directory());
   if (::unlink(path_of(name).c_str()) != 0) {
     return std::unexpected(system_error("cannot remove " + path_of(name), errno));
   }
@@ -167,8 +160,8 @@ Result<void> SnapshotFiles::flush(std::string_view name) {
 }
 
 Result<File> SnapshotFiles::open_to_read(std::string_view name) {
-  if (const Result<void> own = check_directory(); !own) return std::unexpected(own.error());
-  if (const Result<void> flushed = flush(name); !flushed) return std::unexpected(flushed.error());
+  TRY(check_directory());
+  TRY(flush(name));
   return File::open(path_of(name), O_RDONLY);
 }
 

@@ -49,10 +49,9 @@ void prefetch_file(int descriptor, std::uint64_t offset, std::size_t bytes) {
 }
 
 Result<File> File::open(const std::string& path, int flags) {
-  Result<std::optional<File>> file = open_if_exists(path, flags);
-  if (!file) return std::unexpected(file.error());
-  if (!*file) return std::unexpected(system_error("cannot open " + path, ENOENT));
-  return *std::move(*file);
+  std::optional<File> file = TRY(open_if_exists(path, flags));
+  if (!file) return std::unexpected(system_error("cannot open " + path, ENOENT));
+  return *std::move(file);
 }
 
 Result<File> File::open_within(std::string_view name, int flags) const {
@@ -84,12 +83,10 @@ Result<std::uint64_t> File::size_bytes() const {
 }
 
 Result<Bytes> File::read() const {
-  const Result<std::uint64_t> size = size_bytes();
-  if (!size) return std::unexpected(size.error());
-  Buffer buffer(*size);
-  const Result<std::size_t> read = read_at(0, buffer.span());
-  if (!read) return std::unexpected(read.error());
-  return std::move(buffer).freeze(*read);
+  const std::uint64_t size = TRY(size_bytes());
+  Buffer buffer(size);
+  const std::size_t read = TRY(read_at(0, buffer.span()));
+  return std::move(buffer).freeze(read);
 }
 
 Result<std::size_t> File::read_at(std::uint64_t offset, std::span<std::byte> target) const {
@@ -235,10 +232,9 @@ std::string unused_path(const std::string& prefix, int first) {
 Result<void> copy_durably(const File& from, const File& to) {
   Buffer piece(1 << 20);
   for (std::uint64_t offset = 0;; offset += piece.size()) {
-    const Result<std::size_t> size = from.read_at(offset, piece.span());
-    if (!size) return std::unexpected(size.error());
-    if (Result<void> done = to.write_at(offset, piece.span().first(*size)); !done) return done;
-    if (*size < piece.size()) return to.sync();
+    const std::size_t size = TRY(from.read_at(offset, piece.span()));
+    TRY(to.write_at(offset, piece.span().first(size)));
+    if (size < piece.size()) return to.sync();
   }
 }
 
@@ -280,11 +276,10 @@ Result<void> replace_file(const std::string& directory, std::string_view name, B
 
 Result<void> rename_durably(const std::filesystem::path& from, const std::filesystem::path& to) {
   // Opened first, so that a lack of descriptors changes nothing.
-  const Result<File> directory = File::open(to.parent_path(), O_RDONLY | O_DIRECTORY);
-  if (!directory) return std::unexpected(directory.error());
+  const File directory = TRY(File::open(to.parent_path(), O_RDONLY | O_DIRECTORY));
   if (std::rename(from.c_str(), to.c_str()) != 0)
     return std::unexpected(system_error("cannot rename " + from.string(), errno));
-  Result<void> synced = sync_open_directory(*directory);
+  Result<void> synced = sync_open_directory(directory);
   if (synced && from.parent_path() != to.parent_path()) synced = sync_directory(from.parent_path());
   return synced;
 }
@@ -310,27 +305,24 @@ Result<void> check_no_tilde(const std::string& path) {
 }
 
 Result<std::optional<Bytes>> read_file(const std::string& path) {
-  const Result<std::optional<File>> file = File::open_if_exists(path, O_RDONLY);
-  if (!file) return std::unexpected(file.error());
-  if (!*file) return std::nullopt;
-  Result<Bytes> bytes = (*file)->read();
+  const std::optional<File> file = TRY(File::open_if_exists(path, O_RDONLY));
+  if (!file) return std::nullopt;
+  Result<Bytes> bytes = file->read();
   if (!bytes) return std::unexpected(bytes.error());
   return *std::move(bytes);
 }
 
 Result<std::string> read_small_file(const std::string& path, std::size_t max_bytes) {
-  const Result<File> file = File::open(path, O_RDONLY | O_NONBLOCK);
-  if (!file) return std::unexpected(file.error());
+  const File file = TRY(File::open(path, O_RDONLY | O_NONBLOCK));
   struct stat status{};
-  if (::fstat(file->descriptor(), &status) != 0 || !S_ISREG(status.st_mode)) {
+  if (::fstat(file.descriptor(), &status) != 0 || !S_ISREG(status.st_mode)) {
     return failure(path + " is not a regular file");
   }
   if (std::cmp_greater(status.st_size, max_bytes)) {
     return failure(path + " has more than " + std::to_string(max_bytes) + " bytes");
   }
-  const Result<Bytes> bytes = file->read();
-  if (!bytes) return std::unexpected(bytes.error());
-  return std::string(bytes->text());
+  const Bytes bytes = TRY(file.read());
+  return std::string(bytes.text());
 }
 
 }  // namespace anchor::io

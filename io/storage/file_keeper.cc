@@ -65,7 +65,7 @@ Result<void> FileKeeper::wait_for_files(std::unique_lock<std::mutex>& lock) {
   while (next_attempt_) {
     if (finished_) return stopped_incomplete();
     wakes_.wait_for(lock, kPauseBeforeAttempt);
-    if (Result<void> checked = check(); !checked) return checked;
+    TRY(check());
   }
   return {};
 }

@@ -14,35 +14,27 @@ std::string hard_state_path(const std::string& directory) {
 
 Result<HardStateCopy> HardStateCopy::open(const std::string& directory,
                                           const codec::StableState& state) {
-  const Result<std::optional<Bytes>> bytes = read_file(hard_state_path(directory));
-  if (!bytes) return std::unexpected(bytes.error());
-  const auto slot = storage::next_slot_for(bytes->value_or(Bytes()), state);
+  const std::optional<Bytes> bytes = TRY(read_file(hard_state_path(directory)));
+  const auto slot = storage::next_slot_for(bytes.value_or(Bytes()), state);
   if (!slot) return create(directory, state);
-  Result<File> file = File::open(hard_state_path(directory), O_RDWR);
-  if (!file) return std::unexpected(file.error());
-  HardStateCopy copy(*std::move(file), *slot);
-  if (const Result<void> written = copy.write(state); !written)
-    return std::unexpected(written.error());
+  File file = TRY(File::open(hard_state_path(directory), O_RDWR));
+  HardStateCopy copy(std::move(file), *slot);
+  TRY(copy.write(state));
   return copy;
 }
 
 Result<HardStateCopy> HardStateCopy::create(const std::string& directory,
                                             const codec::StableState& state) {
-  const Result<void> written =
-      replace_file(directory, kHardStateFile, storage::new_hard_state_file(state).view());
-  if (!written) return std::unexpected(written.error());
-  Result<File> file = File::open(hard_state_path(directory), O_RDWR);
-  if (!file) return std::unexpected(file.error());
-  return HardStateCopy(*std::move(file), storage::kSecondHardStateSlot);
+  TRY(replace_file(directory, kHardStateFile, storage::new_hard_state_file(state).view()));
+  File file = TRY(File::open(hard_state_path(directory), O_RDWR));
+  return HardStateCopy(std::move(file), storage::kSecondHardStateSlot);
 }
 
 Result<storage::HardStateFile> HardStateCopy::read(const std::string& directory) {
   constexpr std::size_t kMoreThanItsBytes = 16 << 10;
-  const Result<File> file = File::open(hard_state_path(directory), O_RDONLY | O_NONBLOCK);
-  if (!file) return std::unexpected(file.error());
-  const Result<Bytes> bytes = read_uncached(*file, 0, kMoreThanItsBytes);
-  if (!bytes) return std::unexpected(bytes.error());
-  auto read = storage::read_hard_state_file(*bytes);
+  const File file = TRY(File::open(hard_state_path(directory), O_RDONLY | O_NONBLOCK));
+  const Bytes bytes = TRY(read_uncached(file, 0, kMoreThanItsBytes));
+  auto read = storage::read_hard_state_file(bytes);
   if (!read) return failure("hardstate: " + read.error().message);
   return read;
 }
@@ -57,10 +49,8 @@ std::string HardStateCopy::check(const std::string& directory, const codec::Stab
 
 Result<void> HardStateCopy::write(const codec::StableState& state) {
   const storage::HardStateWrite slot = storage::write_hard_state_slot(next_, state);
-  if (Result<void> written = file_.write_at(slot.offset, slot.bytes.view()); !written) {
-    return written;
-  }
-  if (Result<void> synced = file_.sync(); !synced) return synced;
+  TRY(file_.write_at(slot.offset, slot.bytes.view()));
+  TRY(file_.sync());
   next_ = next_.next();
   return {};
 }

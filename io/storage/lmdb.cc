@@ -137,8 +137,7 @@ Result<std::optional<LmdbItem>> LmdbCursor::move(MDB_cursor_op operation, ByteVi
 }
 
 Result<void> LmdbCursor::erase() {
-  if (Result<void> mended = lmdb_format::mend_overflow_header(cursor_.get()); !mended)
-    return mended;
+  TRY(lmdb_format::mend_overflow_header(cursor_.get()));
   const int code = mdb_cursor_del(cursor_.get(), 0);
   if (code != 0) return lmdb_failure("cannot erase with a cursor", code);
   return {};
@@ -226,10 +225,8 @@ Result<Lmdb> Lmdb::open(const std::string& path, Mode mode, const std::vector<st
   if (const int code = mdb_reader_check(created, &dead_reader_count)) {
     return lmdb_failure("cannot remove dead readers of " + path, code);
   }
-  if (const Result<void> fitted = lmdb.fit_map(); !fitted) return std::unexpected(fitted.error());
-  if (const Result<void> opened = lmdb.open_buckets(mode, buckets); !opened) {
-    return std::unexpected(opened.error());
-  }
+  TRY(lmdb.fit_map());
+  TRY(lmdb.open_buckets(mode, buckets));
   return lmdb;
 }
 

@@ -102,24 +102,22 @@ Checked<bool> complete(Metas& metas, const std::array<Checked<Trees>, kMetaCount
 // Writes the pages even if nothing was corrected: after a failed write the kernel's cache may
 // differ from the disk, and LMDB would reuse pages that the disk's meta page needs.
 Result<void> write_metas(const std::string& path, const Metas& metas) {
-  const Result<File> file = File::open(path, O_RDWR);
-  if (!file) return std::unexpected(file.error());
+  const File file = TRY(File::open(path, O_RDWR));
   for (PageNumber page = 0; page < kMetaCount; ++page) {
     const auto bytes = std::as_bytes(std::span(&metas[page], 1));
     const std::uint64_t offset =
         offset_of_meta(page, metas[0].free_list.page_size) + kPageHeaderBytes;
-    if (Result<void> written = file->write_at(offset, bytes); !written) return written;
+    TRY(file.write_at(offset, bytes));
   }
-  return file->sync();
+  return file.sync();
 }
 
 // Requires: the file is not empty.
 Checked<LmdbFileFound> check(const std::string& path, const File& file, std::uint64_t file_bytes,
                              bool rewrite) {
   std::vector<std::byte> start(kMetaCount * kLargestPageBytes);
-  const Result<std::size_t> read = file.read_at(0, start);
-  if (!read) return std::unexpected(read.error());
-  Checked<Metas> metas = read_metas(std::span(start).first(*read));
+  const std::size_t read = TRY(file.read_at(0, start));
+  Checked<Metas> metas = read_metas(std::span(start).first(read));
   if (!metas) return std::unexpected(metas.error());
   const std::array trees{check_trees(file, file_bytes, (*metas)[0]),
                          check_trees(file, file_bytes, (*metas)[1])};
@@ -137,17 +135,14 @@ Checked<LmdbFileFound> check(const std::string& path, const File& file, std::uin
 
 // The view keeps the pages of its own transaction and of all later ones from being reused.
 Checked<void> scan_part(const std::string& path, LmdbScan& scan) {
-  const Result<File> file = File::open(path, O_RDONLY);
-  if (!file) return std::unexpected(file.error());
-  const Result<Bytes> start = read_uncached(*file, 0, kMetaCount * kLargestPageBytes);
-  if (!start) return std::unexpected(start.error());
-  const Checked<Metas> metas = read_metas(start->view());
+  const File file = TRY(File::open(path, O_RDONLY));
+  const Bytes start = TRY(read_uncached(file, 0, kMetaCount * kLargestPageBytes));
+  const Checked<Metas> metas = read_metas(start.view());
   if (!metas) return std::unexpected(metas.error());
   if (!successive({(*metas)[0].transaction, (*metas)[1].transaction}))
     return damage("the meta pages do not belong to successive transactions");
-  const Result<std::uint64_t> size = file->size_bytes();
-  if (!size) return std::unexpected(size.error());
-  return scan_trees(*file, *size, std::ranges::max(*metas, {}, &Meta::transaction), scan);
+  const std::uint64_t size = TRY(file.size_bytes());
+  return scan_trees(file, size, std::ranges::max(*metas, {}, &Meta::transaction), scan);
 }
 
 }  // namespace
@@ -164,13 +159,12 @@ std::expected<void, LmdbCheckFailure> scan_lmdb_file(const std::string& path, Lm
 
 std::expected<LmdbFileFound, LmdbCheckFailure> check_lmdb_file(const std::string& path,
                                                                LmdbMetaPages metas) {
-  const Result<std::optional<File>> file = File::open_if_exists(path, O_RDONLY);
-  if (!file) return std::unexpected(file.error());
-  if (!*file) return LmdbFileFound();
-  const Result<std::uint64_t> size = (*file)->size_bytes();
+  const std::optional<File> file = TRY(File::open_if_exists(path, O_RDONLY));
+  if (!file) return LmdbFileFound();
+  const Result<std::uint64_t> size = file->size_bytes();
   if (!size) return std::unexpected(size.error());
   if (*size == 0) return LmdbFileFound();
-  auto checked = lmdb_format::check(path, **file, *size, metas == LmdbMetaPages::kRewrite);
+  auto checked = lmdb_format::check(path, *file, *size, metas == LmdbMetaPages::kRewrite);
   if (checked) return checked;
   auto* damage = std::get_if<LmdbDamage>(&checked.error());
   if (damage != nullptr) damage->message = path + " is damaged: " + damage->message;

@@ -102,7 +102,7 @@ class TreeCheck {
   Checked<Trees> run() {
     for (Kind kind : {Kind::kFreeList, Kind::kBuckets}) {
       const Tree& tree = kind == Kind::kFreeList ? meta_.free_list : meta_.buckets;
-      if (auto checked = check_tree(tree, kind); !checked) return std::unexpected(checked.error());
+      TRY(check_tree(tree, kind));
     }
     // The first transaction frees no page. Every later one frees at least the root of the buckets.
     const std::uint64_t first = meta_.buckets.root == kNoPage ? 0 : 1;
@@ -152,7 +152,7 @@ class TreeCheck {
     }
     const Checked<std::vector<Node>> nodes = read_nodes(number, *page, leaf);
     if (!nodes) return std::unexpected(nodes.error());
-    if (auto checked = check_keys(walk, number, *nodes, leaf, bounds); !checked) return checked;
+    TRY(check_keys(walk, number, *nodes, leaf, bounds));
     if (!leaf && scan_ == nullptr) {
       for (const Node& node : *nodes)
         prefetch_file(file_.descriptor(), node.child * page_size_, page_size_);
@@ -295,9 +295,8 @@ class TreeCheck {
   Checked<std::vector<std::byte>> read_page(PageNumber number, std::size_t size) {
     if (number >= file_page_count_) return damaged_page(number, "it is beyond the end of the file");
     std::vector<std::byte> page(size);
-    const Result<std::size_t> read = read_at(number * page_size_, page);
-    if (!read) return std::unexpected(read.error());
-    if (*read != size) return damaged_page(number, "the page is incomplete");
+    const std::size_t read = TRY(read_at(number * page_size_, page));
+    if (read != size) return damaged_page(number, "the page is incomplete");
     if (load<PageNumber>(page, 0) != number) return damaged_page(number, "it has another number");
     return page;
   }
@@ -307,10 +306,9 @@ class TreeCheck {
     ++reads_;
     read_bytes_ += target.size();
     scan_->read_bytes += target.size();
-    const Result<Bytes> read = read_uncached(file_, offset, target.size());
-    if (!read) return std::unexpected(read.error());
-    std::ranges::copy(read->view(), target.begin());
-    return read->size();
+    const Bytes read = TRY(read_uncached(file_, offset, target.size()));
+    std::ranges::copy(read.view(), target.begin());
+    return read.size();
   }
 
   // Marks the overflow pages from `first` on as used. Returns their value if it is `wanted`.
@@ -323,7 +321,7 @@ class TreeCheck {
         kPageHeaderBytes + value_bytes > page_count * page_size_) {
       return damaged_page(first, "a node refers to it, but it is not a valid overflow page");
     }
-    if (auto taken = take_pages(first, page_count); !taken) return std::unexpected(taken.error());
+    TRY(take_pages(first, page_count));
     if (!wanted) return {};
     Checked<std::vector<std::byte>> read = read_page(first, kPageHeaderBytes + value_bytes);
     if (read) read->erase(read->begin(), read->begin() + kPageHeaderBytes);

@@ -26,22 +26,20 @@ Result<raft::FeatureNote> read_features(const LmdbTransaction& transaction,
                                         const codec::DatabaseNotes& notes) {
   if (notes.features.level > kv::kFeatureLevel) return unsupported_format(notes.features.level);
   if (notes.kept()) return notes.features;
-  const Result<std::optional<ByteView>> version =
-      transaction.bucket(kStable).get(as_bytes(kFormatVersionKey));
-  if (!version) return std::unexpected(version.error());
-  if (!*version || (*version)->size() != sizeof(NumberBytes)) {
+  const std::optional<ByteView> version =
+      TRY(transaction.bucket(kStable).get(as_bytes(kFormatVersionKey)));
+  if (!version || version->size() != sizeof(NumberBytes)) {
     return storage::refusal("the format version is missing");
   }
-  const std::uint64_t number = from_big_endian(**version);
+  const std::uint64_t number = from_big_endian(*version);
   if (number < codec::kFirstDirectoryFormat || number > kv::kFeatureLevel)
     return unsupported_format(number);
-  const Result<std::optional<ByteView>> index =
-      transaction.bucket(kStable).get(as_bytes(kAccessControlKey));
-  if (!index) return std::unexpected(index.error());
-  if (!*index) return raft::FeatureNote{number};
-  if ((*index)->size() != sizeof(NumberBytes))
+  const std::optional<ByteView> index =
+      TRY(transaction.bucket(kStable).get(as_bytes(kAccessControlKey)));
+  if (!index) return raft::FeatureNote{number};
+  if (index->size() != sizeof(NumberBytes))
     return storage::refusal("the note on access control is damaged");
-  return raft::FeatureNote{number, raft::Index(from_big_endian(**index))};
+  return raft::FeatureNote{number, raft::Index(from_big_endian(*index))};
 }
 
 // Reads the records after `after` in parts, so that only two parts are in memory. Another thread
@@ -55,13 +53,12 @@ storage::ReadRecords records_after(const Lmdb& database, raft::Index after) {
     };
     raft::Index done = after;
     for (auto next = read_after(done); next.valid();) {
-      const auto records = next.get();
-      if (!records) return std::unexpected(records.error());
-      if (records->empty()) break;
-      const bool ascends = std::exchange(done, records->back().index) < records->back().index;
+      const auto records = TRY(next.get());
+      if (records.empty()) break;
+      const bool ascends = std::exchange(done, records.back().index) < records.back().index;
       if (ascends && done != kLast) next = read_after(done);
-      for (const storage::StoredRecord& record : *records) {
-        if (Result<void> taken = take(record); !taken) return taken;
+      for (const storage::StoredRecord& record : records) {
+        TRY(take(record));
       }
       if (!ascends) return storage::refusal("the log's keys are out of order");
     }
@@ -96,10 +93,9 @@ Result<Lmdb> open_database(const fs::path& directory, std::string_view name, Lmd
 
 Result<void> write_new_database(const fs::path& directory, const codec::StableState& state,
                                 const Lmdb::Body& fill) {
-  if (Result<void> removed = remove_new_database(directory); !removed) return removed;
-  Result<Lmdb> database = open_database(directory, kNewDatabaseFile, Lmdb::Mode::kCreate);
-  if (!database) return std::unexpected(database.error());
-  return database->update([&](const LmdbTransaction& transaction) -> Result<void> {
+  TRY(remove_new_database(directory));
+  Lmdb database = TRY(open_database(directory, kNewDatabaseFile, Lmdb::Mode::kCreate));
+  return database.update([&](const LmdbTransaction& transaction) -> Result<void> {
     TRY(put_stable_state(transaction, state));
     return fill(transaction);
   });
@@ -123,7 +119,7 @@ Result<void> remove_new_database(const fs::path& directory) {
 }
 
 Result<void> write_whole_copy(const fs::path& directory, const File& database) {
-  if (Result<void> removed = remove_new_database(directory); !removed) return removed;
+  TRY(remove_new_database(directory));
   const std::uint64_t bytes = database.size_bytes().value_or(0);
   if (const auto volume = volume_of(directory); volume && volume->free < bytes)
     return failure("raft.db needs " + std::to_string(bytes) + " bytes of free disk space");
@@ -135,14 +131,13 @@ Result<std::vector<storage::StoredRecord>> read_records(const Lmdb& database, ra
                                                         raft::Index last, std::uint64_t max_bytes) {
   std::vector<storage::StoredRecord> records;
   const Result<void> viewed = database.view([&](const LmdbTransaction& from) -> Result<void> {
-    Result<LmdbCursor> cursor = from.bucket(kLogs).cursor();
-    if (!cursor) return std::unexpected(cursor.error());
+    LmdbCursor cursor = TRY(from.bucket(kLogs).cursor());
     // From the very first key, if possible, so that a key that is too short is noticed.
     auto item =
-        first <= raft::Index(1) ? cursor->first() : cursor->seek(to_big_endian(first.value()));
+        first <= raft::Index(1) ? cursor.first() : cursor.seek(to_big_endian(first.value()));
     std::vector<std::pair<raft::Index, ByteView>> found;
     std::size_t bytes = 0;
-    for (; item && *item && bytes < max_bytes; item = cursor->next()) {
+    for (; item && *item && bytes < max_bytes; item = cursor.next()) {
       if ((*item)->key.size() != sizeof(NumberBytes)) {
         return storage::refusal("a key of the log is not an index");
       }
@@ -183,9 +178,7 @@ std::vector<raft::Entry> decode_records(raft::ClusterId cluster_id, raft::Index 
 
 Result<storage::StoredMember> read_member(const fs::path& directory, const Lmdb& database) {
   storage::StoredMember stored;
-  Result<std::optional<Bytes>> file = read_file(directory / kHardStateFile);
-  if (!file) return std::unexpected(file.error());
-  stored.hard_state_file = *std::move(file);
+  stored.hard_state_file = TRY(read_file(directory / kHardStateFile));
   const Result<void> viewed = database.view([&](const LmdbTransaction& transaction) {
     std::optional<Bytes> contradicted;
     std::optional<Bytes> discarded;
@@ -220,9 +213,8 @@ Result<std::optional<WriteAheadFile::Move>> read_write_ahead(const fs::path& dir
                                                              CutRecords cut) {
   std::optional<wal::Note> note = wal::Note();
   const Result<void> viewed = database.view([&](const LmdbTransaction& from) -> Result<void> {
-    const auto found = from.bucket(kStable).get(as_bytes(kWriteAheadKey));
-    if (!found) return std::unexpected(found.error());
-    if (*found) note = wal::decode_note(**found);
+    const auto found = TRY(from.bucket(kStable).get(as_bytes(kWriteAheadKey)));
+    if (found) note = wal::decode_note(*found);
     return {};
   });
   if (!viewed) return std::unexpected(viewed.error());
@@ -294,23 +286,19 @@ Result<void> put_member_records(const LmdbTransaction& transaction, raft::Cluste
 
 Result<void> append_entries(const LmdbBucket& logs, raft::ClusterId cluster_id,
                             std::span<const raft::Entry> entries) {
-  Result<LmdbCursor> cursor = logs.cursor();
-  if (!cursor) return std::unexpected(cursor.error());
+  LmdbCursor cursor = TRY(logs.cursor());
   for (const raft::Entry& entry : entries) {
-    Result<void> done = cursor->append(to_big_endian(entry.index.value()),
-                                       codec::encode_log_record(cluster_id, entry).view());
-    if (!done) return done;
+    TRY(cursor.append(to_big_endian(entry.index.value()),
+                      codec::encode_log_record(cluster_id, entry).view()));
   }
   return {};
 }
 
 Result<void> put_changes(const LmdbTransaction& transaction, const wal::Changes& changes,
                          const wal::Note& note) {
-  Result<LmdbCursor> cursor = transaction.bucket(kLogs).cursor();
-  if (!cursor) return std::unexpected(cursor.error());
+  LmdbCursor cursor = TRY(transaction.bucket(kLogs).cursor());
   for (const wal::Item& record : changes.records) {
-    Result<void> done = cursor->append(to_big_endian(record.index.value()), record.bytes);
-    if (!done) return done;
+    TRY(cursor.append(to_big_endian(record.index.value()), record.bytes));
   }
   LmdbBucket stable = transaction.bucket(kStable);
   Result<void> done = stable.put(as_bytes(kWriteAheadKey), wal::encode_note(note).view());
@@ -322,15 +310,12 @@ Result<void> put_changes(const LmdbTransaction& transaction, const wal::Changes&
 }
 
 Result<void> replace_records(const LmdbBucket& logs, const std::map<raft::Index, Bytes>& records) {
-  Result<LmdbCursor> cursor = logs.cursor();
-  if (!cursor) return std::unexpected(cursor.error());
+  LmdbCursor cursor = TRY(logs.cursor());
   for (const auto& [index, bytes] : records) {
     const NumberBytes key = to_big_endian(index.value());
-    const Result<std::optional<LmdbItem>> old = cursor->seek(key);
-    if (!old) return std::unexpected(old.error());
+    const std::optional<LmdbItem> old = TRY(cursor.seek(key));
     // Only a cursor may erase these values (lmdb_overflow.h).
-    Result<void> done =
-        *old && as_text((*old)->key) == as_text(key) ? cursor->erase() : Result<void>();
+    Result<void> done = old && as_text(old->key) == as_text(key) ? cursor.erase() : Result<void>();
     if (done) done = LmdbBucket(logs).put(key, bytes.view());
     if (!done) return done;
   }
@@ -338,14 +323,12 @@ Result<void> replace_records(const LmdbBucket& logs, const std::map<raft::Index,
 }
 
 Result<void> truncate(const LmdbBucket& logs, raft::Index from) {
-  Result<LmdbCursor> cursor = logs.cursor();
-  if (!cursor) return std::unexpected(cursor.error());
+  LmdbCursor cursor = TRY(logs.cursor());
   const NumberBytes first = to_big_endian(from.value());
   while (true) {
-    const Result<std::optional<LmdbItem>> last = cursor->last();
-    if (!last) return std::unexpected(last.error());
-    if (!*last || as_text((*last)->key) < as_text(first)) return {};
-    if (Result<void> erased = cursor->erase(); !erased) return erased;
+    const std::optional<LmdbItem> last = TRY(cursor.last());
+    if (!last || as_text(last->key) < as_text(first)) return {};
+    TRY(cursor.erase());
   }
 }
 
@@ -358,8 +341,7 @@ Result<void> ObsoleteRecords::add_all(const LmdbTransaction& transaction, raft::
 Result<void> ObsoleteRecords::remove_some(const LmdbTransaction& transaction, Appended appended) {
   if (stored_ < last_) {
     const Bytes record = storage::encode_commit_index(cluster_id_, last_);
-    Result<void> done = transaction.bucket(kStable).put(as_bytes(kDiscardedKey), record.view());
-    if (!done) return done;
+    TRY(transaction.bucket(kStable).put(as_bytes(kDiscardedKey), record.view()));
     stored_ = last_;
   }
   if (removed_ == last_) return {};
@@ -375,12 +357,11 @@ Result<void> ObsoleteRecords::remove_some(const LmdbTransaction& transaction, Ap
   const std::size_t most_records = 512 + 2 * owed.count;
   const std::uint64_t most_bytes = (16 << 10) + owed.bytes / 4 * 5;
 
-  Result<LmdbCursor> cursor = transaction.bucket(kLogs).cursor();
-  if (!cursor) return std::unexpected(cursor.error());
+  LmdbCursor cursor = TRY(transaction.bucket(kLogs).cursor());
   const NumberBytes end = to_big_endian(last_.value());
   std::uint64_t bytes = 0;
   for (std::size_t count = 0; count < most_records && bytes < most_bytes; ++count) {
-    const Result<std::optional<LmdbItem>> first = count == 0 ? cursor->first() : cursor->next();
+    const Result<std::optional<LmdbItem>> first = count == 0 ? cursor.first() : cursor.next();
     if (!first) return std::unexpected(first.error());
     if (!*first || as_text((*first)->key) > as_text(end)) {
       removed_ = last_;
@@ -392,7 +373,7 @@ Result<void> ObsoleteRecords::remove_some(const LmdbTransaction& transaction, Ap
       constexpr std::uint64_t kMappedRecords = 256;
       if (++large_removed_ % kMappedRecords == 0) transaction.release_pages();
     }
-    if (Result<void> erased = cursor->erase(); !erased) return erased;
+    TRY(cursor.erase());
   }
   return {};
 }

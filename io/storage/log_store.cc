@@ -123,28 +123,21 @@ LogStore::~LogStore() {
 
 Result<std::optional<OpenedLogStore>> LogStore::open(const DataDirectory& directory,
                                                      const LogStoreOpening& opening) {
-  const Result<LmdbFileFound> database = check_database(directory.path(), LmdbMetaPages::kRewrite);
-  if (!database) return std::unexpected(database.error());
-  auto loaded = load_if_member(directory.path(), *database, opening);
-  if (!loaded) return std::unexpected(loaded.error());
-  if (!*loaded) return std::nullopt;
-  Result<OpenedLogStore> opened = count_start(directory, **std::move(loaded));
-  if (!opened) return std::unexpected(opened.error());
-  return *std::move(opened);
+  const LmdbFileFound database = TRY(check_database(directory.path(), LmdbMetaPages::kRewrite));
+  auto loaded = TRY(load_if_member(directory.path(), database, opening));
+  if (!loaded) return std::nullopt;
+  OpenedLogStore opened = TRY(count_start(directory, *std::move(loaded)));
+  return opened;
 }
 
 Result<OpenedLogStore> LogStore::count_start(const DataDirectory& directory, LoadedMember loaded) {
   storage::RecoveredMember& member = loaded.recovered;
-  Result<Lmdb> database = db::open_database(directory.path(), kDatabaseFile, Lmdb::Mode::kOpen);
-  if (!database) return std::unexpected(database.error());
-  Result<SnapshotFiles> snapshots = SnapshotFiles::open(directory.path());
-  if (!snapshots) return std::unexpected(snapshots.error());
-  if (auto removed = storage::remove_unfinished_snapshots(*snapshots); !removed)
-    return std::unexpected(removed.error());
+  Lmdb database = TRY(db::open_database(directory.path(), kDatabaseFile, Lmdb::Mode::kOpen));
+  SnapshotFiles snapshots = TRY(SnapshotFiles::open(directory.path()));
+  TRY(storage::remove_unfinished_snapshots(snapshots));
 
   // The previous process may have stopped in shrink().
-  if (auto removed = db::remove_new_database(directory.path()); !removed)
-    return std::unexpected(removed.error());
+  TRY(db::remove_new_database(directory.path()));
 
   // Counts this start in both copies before other servers learn of it. The same transaction
   // converts an older format, whose files are all valid in the newer one.
@@ -152,7 +145,7 @@ Result<OpenedLogStore> LogStore::count_start(const DataDirectory& directory, Loa
   const codec::StableState stable = storage::stable_state_of(member.raft);
   db::ObsoleteRecords obsolete(stable.cluster_id, loaded.discarded_index);
   const Result<void> counted =
-      database->update([&](const LmdbTransaction& transaction) -> Result<void> {
+      database.update([&](const LmdbTransaction& transaction) -> Result<void> {
         // The file's last commit may never have been synced. This makes it durable.
         if (const auto& move = loaded.write_ahead) {
           Result<void> done =
@@ -166,23 +159,21 @@ Result<OpenedLogStore> LogStore::count_start(const DataDirectory& directory, Loa
         return put_recovered(transaction, member, loaded.mends, obsolete);
       });
   if (!counted) return std::unexpected(counted.error());
-  Result<HardStateCopy> copy = HardStateCopy::open(directory.path(), stable);
-  if (!copy) return std::unexpected(copy.error());
+  HardStateCopy copy = TRY(HardStateCopy::open(directory.path(), stable));
 
-  Result<File> file = File::open(directory.path_of(kDatabaseFile), O_RDONLY);
-  if (!file) return std::unexpected(file.error());
-  std::unique_ptr<LogStore> store(new LogStore(directory.path(), *std::move(database),
-                                               *std::move(file), *std::move(copy), obsolete,
+  File file = TRY(File::open(directory.path_of(kDatabaseFile), O_RDONLY));
+  std::unique_ptr<LogStore> store(new LogStore(directory.path(), std::move(database),
+                                               std::move(file), std::move(copy), obsolete,
                                                member.raft));
   Result<void> renewed = WriteAheadFile::remove(directory.path());
-  if (renewed) renewed = repair::remove_fetched(*snapshots);
+  if (renewed) renewed = repair::remove_fetched(snapshots);
   if (renewed) renewed = store->fit_write_ahead_file();
   if (!renewed) return std::unexpected(renewed.error());
   store->note_places();
   return OpenedLogStore{std::move(store),
                         std::move(member.raft),
                         std::move(member.store),
-                        *std::move(snapshots),
+                        std::move(snapshots),
                         std::move(member.damaged_snapshots),
                         std::move(member.copy_damage)};
 }
@@ -315,9 +306,8 @@ Result<void> LogStore::write_ahead_or_not(std::span<const raft::PersistBatch> ba
   const Result<bool> taken = ahead ? write_ahead_->commit(cluster_id_, batches) : false;
   if (!taken) return std::unexpected(taken.error());
   if (!*taken) {
-    Result<WriteAheadFile::Move> move = write_ahead_->drain();
-    if (!move) return std::unexpected(move.error());
-    return write_to_database(batches, *std::move(move));
+    WriteAheadFile::Move move = TRY(write_ahead_->drain());
+    return write_to_database(batches, std::move(move));
   }
   for (const raft::PersistBatch& batch : batches) {
     ANCHOR_ASSERT(batch.compact_to.value_or(last_index_) <= last_index_);
@@ -334,23 +324,22 @@ Result<void> LogStore::write_to_database(std::span<const raft::PersistBatch> bat
   ANCHOR_ASSERT(!storage::more_recent(stable_, stable));
   const Result<void> committed = update([&](const LmdbTransaction& transaction) -> Result<void> {
     if (move) {
-      if (Result<void> done = put_move(transaction, *move); !done) return done;
+      TRY(put_move(transaction, *move));
     }
     for (const raft::PersistBatch& batch : batches) {
-      if (Result<void> done = write_batch(transaction, batch); !done) return done;
-      if (Result<void> done = db::put_contradicted(transaction, batch); !done) return done;
+      TRY(write_batch(transaction, batch));
+      TRY(db::put_contradicted(transaction, batch));
     }
-    if (Result<void> done = db::put_member_records(transaction, cluster_id_, batches); !done)
-      return done;
+    TRY(db::put_member_records(transaction, cluster_id_, batches));
     TRY(obsolete_.remove_some(transaction, appended_by(batches)));
-    if (Result<void> done = put_commit_index(transaction, batches); !done) return done;
+    TRY(put_commit_index(transaction, batches));
     if (stable == stable_) return {};
     return db::put_stable_state(transaction, stable);
   });
   if (!committed || stable == stable_) return committed;
 
   // The copy is always written after the database, so the older of the two missed a write.
-  if (Result<void> copied = copy_.write(stable); !copied) return copied;
+  TRY(copy_.write(stable));
   stable_ = std::move(stable);
   return {};
 }
@@ -369,13 +358,13 @@ Result<void> LogStore::write_batch(const LmdbTransaction& transaction,
                                    const raft::PersistBatch& batch) {
   const LmdbBucket logs = transaction.bucket(db::kLogs);
   if (batch.truncate_from && *batch.truncate_from <= last_index_) {
-    if (Result<void> cut = db::truncate(logs, *batch.truncate_from); !cut) return cut;
+    TRY(db::truncate(logs, *batch.truncate_from));
     last_index_ = batch.truncate_from->previous();
   }
   if (batch.compact_to) obsolete_.add(*batch.compact_to);
   if (batch.resets_log) {
     last_index_ = obsolete_.last();
-    if (Result<void> cut = obsolete_.add_all(transaction, last_index_); !cut) return cut;
+    TRY(obsolete_.add_all(transaction, last_index_));
   }
   ANCHOR_ASSERT(last_index_ >= obsolete_.last());
   last_index_ = last_index_after(last_index_, batch.entries);
@@ -413,12 +402,11 @@ Result<void> LogStore::rewrite(std::span<const raft::PersistBatch> batches) {
 }
 
 Result<void> LogStore::use_new_database() {
-  Result<File> file = File::open(directory_ + "/" + std::string(db::kNewDatabaseFile), O_RDONLY);
-  if (!file) return std::unexpected(file.error());
+  File file = TRY(File::open(directory_ + "/" + std::string(db::kNewDatabaseFile), O_RDONLY));
   const std::lock_guard lock(map_mutex_);
-  if (Result<void> installed = db::install_new_database(directory_); !installed) return installed;
+  TRY(db::install_new_database(directory_));
   database_.close();
-  database_file_ = *std::move(file);
+  database_file_ = std::move(file);
   Result<Lmdb> reopened = db::open_database(directory_, kDatabaseFile, Lmdb::Mode::kOpen);
   if (database_place().is_lost())
     return failure(database_path() + " has vanished", Error::Kind::kMissing);
@@ -430,9 +418,7 @@ Result<void> LogStore::use_new_database() {
 
 // The memory has all that these files hold.
 Result<void> LogStore::renew_small_files() {
-  Result<HardStateCopy> copy = HardStateCopy::create(directory_, stable_);
-  if (!copy) return std::unexpected(copy.error());
-  copy_ = *std::move(copy);
+  copy_ = TRY(HardStateCopy::create(directory_, stable_));
   return retire_write_ahead_file();
 }
 
@@ -470,14 +456,13 @@ Result<void> LogStore::fit_write_ahead_file() {
   const bool converts = write_ahead_ && write_ahead_->layout() != layout;
   if (!converts && fitting <= 2 * present && present <= 2 * fitting) return {};
   if (Result<void> done = retire_write_ahead_file(); !done || fitting == 0) return done;
-  auto file =
-      WriteAheadFile::create(directory_, fitting, layout,
-                             [this](const WriteAheadFile::Move& move) { return store_move(move); });
-  if (!file) return std::unexpected(file.error());
-  const Result<WriteAheadFile::Move> first = (*file)->drain();
+  auto file = TRY(WriteAheadFile::create(
+      directory_, fitting, layout,
+      [this](const WriteAheadFile::Move& move) { return store_move(move); }));
+  const Result<WriteAheadFile::Move> first = file->drain();
   if (!first) return std::unexpected(first.error());
-  if (Result<void> done = break_on_error(store_move(*first)); !done) return done;
-  write_ahead_ = *std::move(file);
+  TRY(break_on_error(store_move(*first)));
+  write_ahead_ = std::move(file);
   return {};
 }
 
@@ -596,11 +581,9 @@ Result<void> LogStore::write_missing_files() {
 // repairs itself.
 Result<void> LogStore::renew_files() {
   for (const FilePlace& place : places_) {
-    if (Result<void> moved = place.move_stranger_aside(); !moved) return moved;
+    TRY(place.move_stranger_aside());
   }
-  Result<HardStateCopy> copy = HardStateCopy::create(directory_, stable_);
-  if (!copy) return std::unexpected(copy.error());
-  copy_ = *std::move(copy);
+  copy_ = TRY(HardStateCopy::create(directory_, stable_));
   // A write to the database that fails ends the process, whose memory may have the last copy.
   constexpr std::uint64_t kRoom = 2 * wal::kLargestFileBytes;
   if (const auto volume = volume_of(directory_); write_ahead_ && volume && volume->free < kRoom) {

@@ -12,26 +12,22 @@
 namespace anchor::io {
 
 Result<LoadedMember> load_member(const std::string& directory, const LogStoreOpening& opening) {
-  const Result<Lmdb> database = db::open_database(directory, kDatabaseFile, Lmdb::Mode::kRead);
-  if (!database) return std::unexpected(database.error());
-  Result<storage::StoredMember> stored = db::read_member(directory, *database);
-  if (!stored) return std::unexpected(stored.error());
-  const raft::Index discarded = stored->discarded_index;
-  auto replayed = db::read_write_ahead(
-      directory, *database, *stored, opening.mends ? db::CutRecords::kRead : db::CutRecords::kSkip);
-  if (!replayed) return std::unexpected(replayed.error());
-  if (opening.doubts_torn_commit && repair::doubts_last_commit(*stored)) {
-    return storage::refusal(stored->damaged_commit ? storage::kLastCommitDamaged
-                                                   : "the last commit in raft.wal is incomplete",
+  const Lmdb database = TRY(db::open_database(directory, kDatabaseFile, Lmdb::Mode::kRead));
+  storage::StoredMember stored = TRY(db::read_member(directory, database));
+  const raft::Index discarded = stored.discarded_index;
+  auto replayed = TRY(db::read_write_ahead(
+      directory, database, stored, opening.mends ? db::CutRecords::kRead : db::CutRecords::kSkip));
+  if (opening.doubts_torn_commit && repair::doubts_last_commit(stored)) {
+    return storage::refusal(stored.damaged_commit ? storage::kLastCommitDamaged
+                                                  : "the last commit in raft.wal is incomplete",
                             Error::Kind::kTornCommit);
   }
-  stored->expected_id = opening.expected_id;
-  const raft::Index skipped = stored->discarded_index;
-  if (opening.mends) repair::add_mends(*stored, *opening.mends);
+  stored.expected_id = opening.expected_id;
+  const raft::Index skipped = stored.discarded_index;
+  if (opening.mends) repair::add_mends(stored, *opening.mends);
   SnapshotFiles snapshots = SnapshotFiles::for_reading(directory);
-  auto member = storage::recover(*stored, snapshots, {.tail_bytes = kLogTailBytes});
-  if (!member) return std::unexpected(member.error());
-  return LoadedMember{*std::move(member), *std::move(replayed), discarded, skipped,
+  auto member = TRY(storage::recover(stored, snapshots, {.tail_bytes = kLogTailBytes}));
+  return LoadedMember{std::move(member), std::move(replayed), discarded, skipped,
                       opening.mends.value_or(repair::Mends())};
 }
 
@@ -48,11 +44,10 @@ Result<std::optional<LoadedMember>> load_if_member(const std::string& directory,
                                                    const LmdbFileFound& database,
                                                    const LogStoreOpening& opening) {
   if (database.transaction > 0) return load_member(directory, opening);
-  const auto file = read_file(directory + "/" + std::string(kHardStateFile));
-  if (!file) return std::unexpected(file.error());
-  if (!*file) return std::nullopt;
+  const auto file = TRY(read_file(directory + "/" + std::string(kHardStateFile)));
+  if (!file) return std::nullopt;
   // The creation was interrupted, before this member sent anything.
-  const Result<storage::HardStateFile> state = storage::read_hard_state_file(**file);
+  const Result<storage::HardStateFile> state = storage::read_hard_state_file(*file);
   if (state && state->state.boot == raft::Boot()) return std::nullopt;
   return storage::refusal(directory + "/" + std::string(kDatabaseFile) +
                           " is missing or empty, but hardstate shows that this directory "
@@ -61,13 +56,11 @@ Result<std::optional<LoadedMember>> load_if_member(const std::string& directory,
 
 Result<storage::StoredMember> read_stored_member(const std::string& directory,
                                                  const std::string& database_path) {
-  Result<Lmdb> opened = db::open_database({}, database_path, Lmdb::Mode::kRead);
-  if (!opened) return std::unexpected(opened.error());
-  const auto database = std::make_shared<const Lmdb>(*std::move(opened));
+  Lmdb opened = TRY(db::open_database({}, database_path, Lmdb::Mode::kRead));
+  const auto database = std::make_shared<const Lmdb>(std::move(opened));
   Result<storage::StoredMember> stored = db::read_member(directory, *database);
   if (!stored) return stored;
-  if (const auto added = db::read_write_ahead(directory, *database, *stored); !added)
-    return std::unexpected(added.error());
+  TRY(db::read_write_ahead(directory, *database, *stored));
   // Keeps the database open for as long as the records can be read.
   stored->records = [database, records = std::move(stored->records)](const auto& take) {
     return records(take);

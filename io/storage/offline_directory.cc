@@ -16,22 +16,19 @@ using start::kCopyStart;
 Result<void> save_snapshot(const std::string& directory, storage::SnapshotMeta meta,
                            kv::Store store) {
   TRY(storage::check_level_for_snapshot(store));
-  Result<SnapshotFiles> files = SnapshotFiles::open(directory);
-  if (!files) return std::unexpected(files.error());
-  storage::SnapshotSave save(*files, std::move(meta), std::move(store));
+  SnapshotFiles files = TRY(SnapshotFiles::open(directory));
+  storage::SnapshotSave save(files, std::move(meta), std::move(store));
   while (true) {
-    const auto saved = save.step();
-    if (!saved) return std::unexpected(saved.error());
-    if (*saved) return {};
+    const auto saved = TRY(save.step());
+    if (saved) return {};
   }
 }
 
 Result<void> check_accessible(const std::string& directory) {
   bool has_files = false;
   for (const char* name : {"/raft.db", "/raft.wal", "/hardstate", "/snapshots"}) {
-    const auto file = File::open_if_exists(directory + name, O_RDONLY | O_NONBLOCK);
-    if (!file) return std::unexpected(file.error());
-    has_files |= file->has_value();
+    const auto file = TRY(File::open_if_exists(directory + name, O_RDONLY | O_NONBLOCK));
+    has_files |= file.has_value();
   }
   if (!has_files) return failure("not a data directory: it does not exist, or has no raft.db");
   const auto lock = lock_directory(directory);

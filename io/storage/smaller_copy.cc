@@ -10,11 +10,10 @@ namespace {
 
 // Appends the items of `from` to `to`, beginning at the key `first`.
 Result<void> copy_bucket(const LmdbBucket& from, ByteView first, LmdbBucket to) {
-  Result<LmdbCursor> cursor = from.cursor();
-  if (!cursor) return std::unexpected(cursor.error());
-  Result<std::optional<LmdbItem>> item = first.empty() ? cursor->first() : cursor->seek(first);
-  for (; item && *item; item = cursor->next()) {
-    if (Result<void> done = to.append((*item)->key, (*item)->value); !done) return done;
+  LmdbCursor cursor = TRY(from.cursor());
+  Result<std::optional<LmdbItem>> item = first.empty() ? cursor.first() : cursor.seek(first);
+  for (; item && *item; item = cursor.next()) {
+    TRY(to.append((*item)->key, (*item)->value));
   }
   if (!item) return std::unexpected(item.error());
   return {};
@@ -35,13 +34,10 @@ bool records_fit(const LmdbBucket& logs, raft::Index first, std::uint64_t bytes)
 }  // namespace
 
 Result<SmallerCopy> SmallerCopy::begin(const std::string& directory, raft::Index cut) {
-  if (auto removed = db::remove_new_database(directory); !removed)
-    return std::unexpected(removed.error());
-  Result<Lmdb> copy = db::open_database(directory, db::kNewDatabaseFile, Lmdb::Mode::kCreate);
-  if (!copy) return std::unexpected(copy.error());
-  Result<File> file = File::open(directory + "/" + std::string(db::kNewDatabaseFile), O_RDONLY);
-  if (!file) return std::unexpected(file.error());
-  return SmallerCopy(*std::move(copy), *std::move(file), cut);
+  TRY(db::remove_new_database(directory));
+  Lmdb copy = TRY(db::open_database(directory, db::kNewDatabaseFile, Lmdb::Mode::kCreate));
+  File file = TRY(File::open(directory + "/" + std::string(db::kNewDatabaseFile), O_RDONLY));
+  return SmallerCopy(std::move(copy), std::move(file), cut);
 }
 
 bool SmallerCopy::pays_at_once(const std::string& directory, const Lmdb& database,
@@ -66,23 +62,20 @@ bool SmallerCopy::pays_at_once(const std::string& directory, const Lmdb& databas
 
 Result<bool> SmallerCopy::add_part(const Lmdb& database, raft::Index committed) {
   constexpr std::uint64_t kCopiedAtOnce = 4 << 20;
-  const auto records = db::read_records(database, copied_.next(), committed, kCopiedAtOnce);
-  if (!records) return std::unexpected(records.error());
-  if (records->empty()) return false;
+  const auto records = TRY(db::read_records(database, copied_.next(), committed, kCopiedAtOnce));
+  if (records.empty()) return false;
   std::uint64_t bytes = 0;
   Result<void> done = copy_.needs_larger_map() ? copy_.fit_map() : Result<void>();
   const auto append = [&](const LmdbTransaction& to) -> Result<void> {
-    for (const auto& [index, value] : *records) {
+    for (const auto& [index, value] : records) {
       bytes += value.size();
-      Result<void> added =
-          to.bucket(db::kLogs).append(db::to_big_endian(index.value()), value.view());
-      if (!added) return added;
+      TRY(to.bucket(db::kLogs).append(db::to_big_endian(index.value()), value.view()));
     }
     return {};
   };
   if (done) done = copy_.update(append);
   if (!done) return std::unexpected(done.error());
-  copied_ = records->back().index;
+  copied_ = records.back().index;
   return bytes >= kCopiedAtOnce;
 }
 

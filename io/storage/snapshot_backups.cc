@@ -13,10 +13,9 @@ using BackupOutcome = std::optional<Result<SnapshotBackups::Opened>>;
 BackupPieces pieces_of_file(std::shared_ptr<const File> file) {
   return [file = std::move(file), offset = std::uint64_t{0}]() mutable -> Result<std::string> {
     std::string bytes(kPieceBytes, '\0');
-    const auto read = file->read_at(offset, std::as_writable_bytes(std::span(bytes)));
-    if (!read) return std::unexpected(read.error());
-    offset += *read;
-    bytes.resize(*read);
+    const auto read = TRY(file->read_at(offset, std::as_writable_bytes(std::span(bytes))));
+    offset += read;
+    bytes.resize(read);
     return bytes;
   };
 }
@@ -42,19 +41,17 @@ class FileVerification {
 
   BackupOutcome step() {
     if (!verified_) return open();
-    const Result<std::string> piece = verified_();
-    if (!piece) return std::unexpected(piece.error());
-    if (piece->empty()) return finish();
-    if (auto taken = scan_.take(as_bytes(*piece)); !taken) return damaged(std::move(taken.error()));
+    const std::string piece = TRY(verified_());
+    if (piece.empty()) return finish();
+    if (auto taken = scan_.take(as_bytes(piece)); !taken) return damaged(std::move(taken.error()));
     return std::nullopt;
   }
 
  private:
   BackupOutcome open() {
-    auto found = files_.find(storage::snapshot_name(position_));
-    if (!found) return std::unexpected(found.error());
-    if (!*found) return NoSuchSnapshot{};
-    verified_ = sent_ = pieces_of_file(std::make_shared<const File>(**std::move(found)));
+    auto found = TRY(files_.find(storage::snapshot_name(position_)));
+    if (!found) return NoSuchSnapshot{};
+    verified_ = sent_ = pieces_of_file(std::make_shared<const File>(*std::move(found)));
     return std::nullopt;
   }
   BackupOutcome finish() {

@@ -18,7 +18,7 @@ Result<void> write_with_folders(const std::filesystem::path& directory,
     return std::unexpected(
         system_error("cannot create " + file.parent_path().string(), error.value()));
   for (auto folder = file.parent_path(); folder != directory; folder = folder.parent_path()) {
-    if (Result<void> synced = sync_directory(folder.parent_path()); !synced) return synced;
+    TRY(sync_directory(folder.parent_path()));
   }
   return replace_file(file.parent_path(), file.filename().string(), contents);
 }

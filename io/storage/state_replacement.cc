@@ -72,8 +72,7 @@ Result<void> finish_replacement(const DataDirectory& directory) {
     return remove_folder(directory.path_of(kUnfinishedReplacement));
   if (!exists(folder, error)) return done_unless(error, folder);
   if (exists(folder / kReplacedFiles, error)) {
-    if (Result<void> moved = move_old_files(directory, folder / kReplacedFiles); !moved)
-      return moved;
+    TRY(move_old_files(directory, folder / kReplacedFiles));
   }
   std::vector<std::string> names;
   for (std::filesystem::directory_iterator at(folder, error), end; !error && at != end;

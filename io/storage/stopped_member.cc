@@ -64,21 +64,19 @@ Result<std::optional<File>> lock_directory(const std::string& directory) {
 }
 
 Result<StoppedMember> StoppedMember::open(const std::string& directory) {
-  if (const auto plain = check_file_kinds(directory); !plain) return std::unexpected(plain.error());
-  auto lock = lock_directory(directory);
-  if (!lock) return std::unexpected(lock.error());
+  TRY(check_file_kinds(directory));
+  auto lock = TRY(lock_directory(directory));
   Result<StoppedMember> member = open_locked(directory);
-  if (member) member->lock = *std::move(lock);
+  if (member) member->lock = std::move(lock);
   return member;
 }
 
 Result<StoppedMember> StoppedMember::open_locked(const std::string& directory) {
-  if (const auto plain = check_file_kinds(directory); !plain) return std::unexpected(plain.error());
+  TRY(check_file_kinds(directory));
   Result<storage::StoredMember> stored = read_database(directory);
   if (!stored) return failure(storage::cause_of(stored.error()));
   SnapshotFiles snapshots = SnapshotFiles::for_reading(directory);
-  if (const auto added = repair::add_fetched(*stored, snapshots); !added)
-    return std::unexpected(added.error());
+  TRY(repair::add_fetched(*stored, snapshots));
   return StoppedMember{std::nullopt, *std::move(stored), std::move(snapshots)};
 }
 

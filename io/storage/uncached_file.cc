@@ -43,12 +43,11 @@ Result<Bytes> read_uncached(const File& file, std::uint64_t offset, std::size_t 
   const std::size_t size = (skipped + max_bytes + kAlignment - 1) / kAlignment * kAlignment;
   Buffer buffer(size + kAlignment);
   const std::span<std::byte> target = aligned_part(buffer, size);
-  const Result<std::size_t> read =
-      uncached(file, [&] { return file.read_at(offset - skipped, target); });
-  if (!read) return std::unexpected(read.error());
-  if (*read <= skipped) return Bytes();
+  const std::size_t read =
+      TRY(uncached(file, [&] { return file.read_at(offset - skipped, target); }));
+  if (read <= skipped) return Bytes();
   return std::move(buffer).freeze().slice(
-      target.subspan(skipped, std::min(max_bytes, *read - skipped)));
+      target.subspan(skipped, std::min(max_bytes, read - skipped)));
 }
 
 UncachedWriter::UncachedWriter(File file)
@@ -63,8 +62,7 @@ Result<void> UncachedWriter::append(ByteView bytes) {
     filled_bytes_ += size;
     bytes = bytes.subspan(size);
     if (filled_bytes_ < block_.size()) break;
-    Result<void> written = uncached(file_, [&] { return file_.write_at(block_offset_, block_); });
-    if (!written) return written;
+    TRY(uncached(file_, [&] { return file_.write_at(block_offset_, block_); }));
     block_offset_ += block_.size();
     filled_bytes_ = flushed_bytes_ = 0;
   }
@@ -78,7 +76,7 @@ Result<void> UncachedWriter::flush() {
 }
 
 Result<void> UncachedWriter::sync() {
-  if (Result<void> flushed = flush(); !flushed) return flushed;
+  TRY(flush());
   return file_.sync();
 }
 

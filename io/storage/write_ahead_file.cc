@@ -68,13 +68,12 @@ std::size_t WriteAheadFile::fitting_bytes(const VolumeBytes& volume) {
 
 Result<wal::Contents> WriteAheadFile::read(const std::string& directory, const wal::Note& note) {
   // Opening a pipe would block.
-  const auto file = File::open_if_exists(write_ahead_path(directory), O_RDONLY | O_NONBLOCK);
-  if (!file) return std::unexpected(file.error());
-  if (!*file) return wal::read_contents(note, {});
-  const Result<std::uint64_t> size = (*file)->size_bytes();
+  const auto file = TRY(File::open_if_exists(write_ahead_path(directory), O_RDONLY | O_NONBLOCK));
+  if (!file) return wal::read_contents(note, {});
+  const Result<std::uint64_t> size = file->size_bytes();
   if (!size) return std::unexpected(size.error());
   Buffer buffer(std::min<std::uint64_t>(*size, wal::kLargestFileBytes));
-  const Result<std::size_t> filled = (*file)->read_at(0, buffer.span());
+  const Result<std::size_t> filled = file->read_at(0, buffer.span());
   if (!filled) return std::unexpected(filled.error());
   return wal::read_contents(note, buffer.span().first(*filled));
 }
@@ -102,11 +101,9 @@ Result<std::unique_ptr<WriteAheadFile>> WriteAheadFile::create(const std::string
   std::uint64_t id = 0;
   if (::getentropy(&id, sizeof(id)) != 0)
     return std::unexpected(system_error("cannot get random bytes", errno));
-  Result<File> file =
-      File::open(write_ahead_path(directory), O_WRONLY | O_CREAT | O_EXCL | O_DSYNC);
-  if (!file) return std::unexpected(file.error());
+  File file = TRY(File::open(write_ahead_path(directory), O_WRONLY | O_CREAT | O_EXCL | O_DSYNC));
   std::unique_ptr<WriteAheadFile> created(
-      new WriteAheadFile(*std::move(file), id, bytes, layout, std::move(store)));
+      new WriteAheadFile(std::move(file), id, bytes, layout, std::move(store)));
   Result<void> done = created->fill_with_zeros();
   if (done) done = created->write({});
   if (done) done = sync_directory(directory);

@@ -69,18 +69,16 @@ struct Signer {
 };
 
 Result<Signer> signer_of(const CertifiedKey& authority) {
-  auto certificates = parse_certificates(authority.certificate);
-  if (!certificates) return std::unexpected(certificates.error());
-  auto key = parse_key(authority.key);
-  if (!key) return std::unexpected(key.error());
+  auto certificates = TRY(parse_certificates(authority.certificate));
+  auto key = TRY(parse_key(authority.key));
   const std::string& path = authority.certificate.path;
-  for (Owned<X509>& each : *certificates) {
-    if (EVP_PKEY_eq(X509_get0_pubkey(each.get()), key->get()) != 1) continue;
+  for (Owned<X509>& each : certificates) {
+    if (EVP_PKEY_eq(X509_get0_pubkey(each.get()), key.get()) != 1) continue;
     if (X509_check_ca(each.get()) == 0) return failure(path + " is not the certificate of a CA");
     if (X509_cmp_current_time(X509_get0_notAfter(each.get())) <= 0) {
       return failure(path + " has expired: create a new CA");
     }
-    return Signer{std::move(each), *std::move(key)};
+    return Signer{std::move(each), std::move(key)};
   }
   return failure(authority.key.path + " is not the key of " + path);
 }
@@ -248,14 +246,13 @@ namespace anchor::io {
 
 Result<PemFile> read_pem_file(const std::string& path) {
   if (path.empty()) return PemFile();
-  Result<std::string> text = read_small_file(path, 1 << 20);
-  if (!text) return std::unexpected(text.error());
-  if (text->empty()) return failure(path + " is empty");
+  std::string text = TRY(read_small_file(path, 1 << 20));
+  if (text.empty()) return failure(path + " is empty");
   // In joined files, OpenSSL would skip a block whose byte-order mark follows another line.
   constexpr std::string_view kMarkedBegin = "\xEF\xBB\xBF-----BEGIN ";
-  for (std::size_t at = 0; (at = text->find(kMarkedBegin, at)) != std::string::npos;)
-    text->erase(at, kMarkedBegin.find('-'));
-  return PemFile{path, *text};
+  for (std::size_t at = 0; (at = text.find(kMarkedBegin, at)) != std::string::npos;)
+    text.erase(at, kMarkedBegin.find('-'));
+  return PemFile{path, text};
 }
 
 Result<PemFile> read_authorities(const std::string& path) {
@@ -265,9 +262,8 @@ Result<PemFile> read_authorities(const std::string& path) {
     return failure("the directory " + path + " has no CA: add a file named *.crt or *.pem");
   std::set<std::string> texts;  // copies of a CA would repeat its warnings
   for (const std::string& each : *files) {
-    Result<PemFile> file = read_pem_file(each);
-    if (!file) return file;
-    texts.insert(std::move(file->text));
+    PemFile file = TRY(read_pem_file(each));
+    texts.insert(std::move(file.text));
   }
   PemFile joined{.path = path};
   for (const std::string& text : texts) joined.text.append(text).append("\n");
@@ -275,18 +271,16 @@ Result<PemFile> read_authorities(const std::string& path) {
 }
 
 Result<std::vector<Certificate>> certificates_in(const PemFile& file) {
-  const auto parsed = openssl::parse_certificates(file);
-  if (!parsed) return std::unexpected(parsed.error());
+  const auto parsed = TRY(openssl::parse_certificates(file));
   std::vector<Certificate> certificates;
-  for (const auto& each : *parsed) certificates.push_back(openssl::summary_of(*each));
+  for (const auto& each : parsed) certificates.push_back(openssl::summary_of(*each));
   return certificates;
 }
 
 Result<CertifiedKey> issue_certificate(const CertificateRequest& request,
                                        const CertifiedKey& authority) {
   using namespace openssl;
-  const Result<std::string> names = alternative_names(request);
-  if (!names) return std::unexpected(names.error());
+  const std::string names = TRY(alternative_names(request));
   const bool signs_itself = request.kind == Kind::kAuthority || request.kind == Kind::kSelfSigned;
   const Result<Signer> signer = signs_itself ? Signer() : signer_of(authority);
   if (!signer) return std::unexpected(signer.error());
@@ -298,7 +292,7 @@ Result<CertifiedKey> issue_certificate(const CertificateRequest& request,
   const bool issued =
       key && X509_set_pubkey(certificate.get(), key.get()) == 1 &&
       set_fields(certificate.get(), issuer, request) &&
-      add_extensions(certificate.get(), issuer, request.kind, *names) &&
+      add_extensions(certificate.get(), issuer, request.kind, names) &&
       X509_sign(certificate.get(), (signs_itself ? key : signer->key).get(), nullptr) > 0;
   if (!issued) return failure("cannot create the certificate: " + take_error());
   return as_pem(certificate.get(), issuer, key.get());

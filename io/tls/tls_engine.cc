@@ -48,17 +48,15 @@ std::string protocol_problem(SSL_CTX* context) {
 
 Result<void> use_certificate(SSL_CTX* context, const CertifiedKey& own) {
   if (own.certificate.text.empty()) return {};
-  const auto chain = openssl::parse_certificates(own.certificate);
-  if (!chain) return std::unexpected(chain.error());
-  const auto key = openssl::parse_key(own.key);
-  if (!key) return std::unexpected(key.error());
-  if (EVP_PKEY_eq(X509_get0_pubkey(chain->front().get()), key->get()) != 1) {
+  const auto chain = TRY(openssl::parse_certificates(own.certificate));
+  const auto key = TRY(openssl::parse_key(own.key));
+  if (EVP_PKEY_eq(X509_get0_pubkey(chain.front().get()), key.get()) != 1) {
     return failure(own.key.path + " is not the key of " +
-                   (chain->size() > 1 ? "the first certificate in " : "") + own.certificate.path);
+                   (chain.size() > 1 ? "the first certificate in " : "") + own.certificate.path);
   }
-  bool used = SSL_CTX_use_cert_and_key(context, chain->front().get(), key->get(), nullptr, 1) == 1;
-  for (std::size_t i = 1; used && i < chain->size(); ++i) {
-    used = SSL_CTX_add1_chain_cert(context, (*chain)[i].get()) == 1;
+  bool used = SSL_CTX_use_cert_and_key(context, chain.front().get(), key.get(), nullptr, 1) == 1;
+  for (std::size_t i = 1; used && i < chain.size(); ++i) {
+    used = SSL_CTX_add1_chain_cert(context, chain[i].get()) == 1;
   }
   if (used) return {};
   return failure("cannot use " + own.certificate.path + ": " + openssl::take_error());
@@ -116,12 +114,11 @@ Result<void> trust_authorities(SSL_CTX* context, const PemFile& authorities) {
     if (trust_system_authorities(context)) return {};
     return failure("cannot load the system's CAs: " + openssl::take_error());
   }
-  const auto certificates = openssl::parse_certificates(authorities);
-  if (!certificates) return std::unexpected(certificates.error());
+  const auto certificates = TRY(openssl::parse_certificates(authorities));
   X509_STORE* store = SSL_CTX_get_cert_store(context);
   // An intermediate CA can be trusted without its root, which may sign much else.
   X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
-  for (const auto& each : *certificates) {
+  for (const auto& each : certificates) {
     if (X509_STORE_add_cert(store, each.get()) == 1) continue;
     return failure("cannot use " + authorities.path + ": " + openssl::take_error());
   }

@@ -36,7 +36,7 @@ Result<CertificateFiles> CertificateFiles::load(const Options& options, const st
   made.id_ = id;
   made.asks_for_etcd_rules_ = options.asks_for_etcd_rules();
   made.note_hosts(options);
-  if (const Result<bool> loaded = made.update(); !loaded) return std::unexpected(loaded.error());
+  TRY(made.update());
   if (!made.accepts_hosts_) made.accepts_hosts_ = made.names_only_host();
   return made;
 }
@@ -70,9 +70,7 @@ void CertificateFiles::note_hosts(const Options& options) {
 
 Result<void> CertificateFiles::set_accepts_hosts(bool accepts) {
   if (std::exchange(accepts_hosts_, accepts) == accepts || !options_.has_certificates()) return {};
-  Result<Loaded> parsed = parse(loaded_.files);
-  if (!parsed) return std::unexpected(parsed.error());
-  loaded_ = *std::move(parsed);
+  loaded_ = TRY(parse(loaded_.files));
   return {};
 }
 
@@ -90,28 +88,22 @@ io::TlsPolicy CertificateFiles::for_peers() const {
 Result<void> CertificateFiles::renew_automatic() {
   const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
   if ((!options_.automatic && !options_.peer_automatic) || now < automatic_renewal_) return {};
-  auto issued = io::issue_certificate(automatic_request_);
-  if (!issued) return std::unexpected(issued.error());
-  automatic_ = *std::move(issued);
+  automatic_ = TRY(io::issue_certificate(automatic_request_));
   automatic_.certificate.path = "memory";
   automatic_renewal_ = now + automatic_request_.lifetime / 2;
   return {};
 }
 
 Result<bool> CertificateFiles::update() {
-  if (const Result<void> renewed = renew_automatic(); !renewed)
-    return std::unexpected(renewed.error());
-  Result<ClientTlsFiles> clients = read_client_files(options_);
-  if (!clients) return std::unexpected(clients.error());
-  Files files{*std::move(clients), read_peer_files(options_)};
+  TRY(renew_automatic());
+  ClientTlsFiles clients = TRY(read_client_files(options_));
+  Files files{std::move(clients), read_peer_files(options_)};
   if (options_.automatic) files.clients.own = automatic_;
   if (options_.peer_automatic && files.peers) files.peers->own = automatic_;
   const Result<PeerTlsFiles>& old = loaded_.files.peers;
   const bool same_for_peers = files.peers ? old && *old == *files.peers : !old;
   if (same_for_peers && files.clients == loaded_.files.clients) return false;
-  Result<Loaded> parsed = parse(files);
-  if (!parsed) return std::unexpected(parsed.error());
-  loaded_ = *std::move(parsed);
+  loaded_ = TRY(parse(files));
   next_warning_ = {};
   return true;
 }
@@ -132,12 +124,9 @@ Result<CertificateFiles::Loaded> CertificateFiles::parse(const Files& files) con
     if (!peers) loaded.peer_problem = peers.error().message;
   }
   if (options_.for_clients()) {
-    const auto clients = client_context(options_, files.clients);
-    if (!clients) return std::unexpected(clients.error());
-    loaded.clients = *clients;
+    loaded.clients = TRY(client_context(options_, files.clients));
   }
-  if (const Result<void> checked = check_hosts(loaded); !checked)
-    return std::unexpected(checked.error());
+  TRY(check_hosts(loaded));
   return loaded;
 }
 

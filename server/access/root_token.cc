@@ -14,9 +14,8 @@ namespace {
 // Returns the hash of the token in the file.
 Result<std::string> read_root_token(const std::string& path) {
   constexpr std::size_t kShortest = 32;
-  Result<std::string> bytes = io::read_small_file(path, 4 * kMaxSecretBytes);
-  if (!bytes) return bytes;
-  const auto text = read_written_text(*bytes);
+  std::string bytes = TRY(io::read_small_file(path, 4 * kMaxSecretBytes));
+  const auto text = read_written_text(bytes);
   const std::string_view token = text ? trimmed(*text) : "";
   if (token.size() >= kShortest && well_formed_token(token)) return io::sha256(token);
   return failure(

@@ -19,9 +19,8 @@ struct WantedFile {
 
 Result<void> read_all(std::initializer_list<WantedFile> files) {
   for (const WantedFile& wanted : files) {
-    Result<io::PemFile> read = wanted.read(*wanted.path);
-    if (!read) return std::unexpected(read.error());
-    *wanted.file = *std::move(read);
+    io::PemFile read = TRY(wanted.read(*wanted.path));
+    *wanted.file = std::move(read);
   }
   return {};
 }
@@ -43,20 +42,15 @@ class PeerContextMaker {
 
   Result<PeerContexts> run() && {
     using enum io::TlsContext::Use;
-    if (const Result<void> prepared = prepare(); !prepared)
-      return std::unexpected(prepared.error());
+    TRY(prepare());
     const auto own = make(files_.own, has_two_ ? kAsListener : kAsServer);
     if (!own) return std::unexpected(own.error());
-    const auto dialling = has_two_ ? make(files_.for_dialling, kAsClient) : own;
-    if (!dialling) return std::unexpected(dialling.error());
-    made_.dialling = *dialling;
+    made_.dialling = TRY(has_two_ ? make(files_.for_dialling, kAsClient) : own);
     if (!options_.for_peers()) return std::move(made_);
-    const auto listening =
+    made_.listening = TRY(
         options_.verifies_callers
             ? own
-            : io::TlsContext::create(files_.own, {}, TlsExpects::kUnverified, options_.protocol);
-    if (!listening) return std::unexpected(listening.error());
-    made_.listening = *listening;
+            : io::TlsContext::create(files_.own, {}, TlsExpects::kUnverified, options_.protocol));
     return std::move(made_);
   }
 
@@ -65,17 +59,15 @@ class PeerContextMaker {
     using enum io::CertificateRules::CallersHost;
     for (const io::PemFile* file : {&files_.own.certificate, &files_.for_dialling.certificate}) {
       if (file->text.empty()) continue;
-      const auto chain = io::certificates_in(*file);
-      if (!chain) return std::unexpected(chain.error());
-      made_.names_only_host |= !chain->front().server_id;
-      made_.lacks_usages |= !chain->front().server_id && !chain->front().has_usages;
-      made_.dials_without_hosts = has_two_ && !chain->front().has_hosts;
+      const auto chain = TRY(io::certificates_in(*file));
+      made_.names_only_host |= !chain.front().server_id;
+      made_.lacks_usages |= !chain.front().server_id && !chain.front().has_usages;
+      made_.dials_without_hosts = has_two_ && !chain.front().has_hosts;
     }
-    auto revoked = io::revocations_in(files_.crl);
-    if (!revoked) return std::unexpected(revoked.error());
+    auto revoked = TRY(io::revocations_in(files_.crl));
     // The other servers will have certificates of the same kinds.
     rules_ = {.names = options_.peer_names,
-              .revoked_ids = std::move(revoked->ids),
+              .revoked_ids = std::move(revoked.ids),
               .callers_are_clients = has_two_,
               .callers_host = options_.skips_callers_host ? kUnchecked
                               : made_.dials_without_hosts ? kCheckedIfNamed
@@ -112,18 +104,16 @@ class PeerContextMaker {
 
 Result<ClientTlsFiles> read_client_files(const TlsOptions& options) {
   ClientTlsFiles files;
-  const Result<void> read = read_all({{&files.own.certificate, &options.cert},
-                                      {&files.own.key, &options.key},
-                                      {&files.ca, &options.ca, io::read_authorities},
-                                      {&files.client_ca, &options.client_ca, io::read_authorities},
-                                      {&files.crl, &options.client_crl}});
-  if (!read) return std::unexpected(read.error());
+  TRY(read_all({{&files.own.certificate, &options.cert},
+                {&files.own.key, &options.key},
+                {&files.ca, &options.ca, io::read_authorities},
+                {&files.client_ca, &options.client_ca, io::read_authorities},
+                {&files.crl, &options.client_crl}}));
   return files;
 }
 
 Result<io::TlsContext> client_context(const TlsOptions& options, const ClientTlsFiles& files) {
-  auto revoked = io::revocations_in(files.crl);
-  if (!revoked) return std::unexpected(revoked.error());
+  auto revoked = TRY(io::revocations_in(files.crl));
   // Even a required certificate is optional in the handshake, because health checks need none.
   const TlsExpects expects = options.automatic ? TlsExpects::kUnverified
                              : options.client_auth == ClientAuth::kNone
@@ -133,7 +123,7 @@ Result<io::TlsContext> client_context(const TlsOptions& options, const ClientTls
                                 files.client_ca.text.empty() ? files.ca : files.client_ca, expects,
                                 options.protocol,
                                 {.names = options.client_names,
-                                 .revoked_ids = std::move(revoked->ids),
+                                 .revoked_ids = std::move(revoked.ids),
                                  .as_etcd = options.as_etcd});
 }
 
@@ -153,10 +143,9 @@ Result<PeerContexts> peer_contexts(const TlsOptions& options, const PeerTlsFiles
                                    const PeerDemands& demands) {
   if (!options.peer_automatic) return PeerContextMaker(options, files, demands).run();
   const auto context =
-      io::TlsContext::create(files.own, {}, TlsExpects::kUnverified, options.protocol);
-  if (!context) return std::unexpected(context.error());
-  return PeerContexts{.listening = options.for_peers() ? std::optional(*context) : std::nullopt,
-                      .dialling = *context};
+      TRY(io::TlsContext::create(files.own, {}, TlsExpects::kUnverified, options.protocol));
+  return PeerContexts{.listening = options.for_peers() ? std::optional(context) : std::nullopt,
+                      .dialling = context};
 }
 
 }  // namespace anchor::server

@@ -249,9 +249,7 @@ std::expected<ReplicaRequest, ApiError> parse_access_read(const io::HttpRequest&
   if (target.path.starts_with("/auth/users")) answer.subject = AccessAnswer::Subject::kUsers;
   if (target.path.starts_with("/auth/roles")) answer.subject = AccessAnswer::Subject::kRoles;
   if (target.path.size() >= kNameOffset) {
-    const auto name = name_in_path(target.path);
-    if (!name) return std::unexpected(name.error());
-    answer.name = *name;
+    answer.name = TRY(name_in_path(target.path));
   }
   const bool status = answer.subject == AccessAnswer::Subject::kStatus;
   ReplicaRequest parsed;
@@ -263,26 +261,24 @@ std::expected<ReplicaRequest, ApiError> parse_access_read(const io::HttpRequest&
 }
 
 ParsedChange parse_access_switch(const io::HttpRequest& request, const HttpTarget& target) {
-  auto fields = read_json_body(request);
-  if (!fields) return std::unexpected(std::move(fields.error()));
+  auto fields = TRY(read_json_body(request));
   const bool enables = target.path == "/auth/enable";
-  const bool accepts = enables && fields->flag("insecure_peers");
+  const bool accepts = enables && fields.flag("insecure_peers");
   AccessRequest parsed{.command = {kv::SwitchAccess{enables}},
                        .needs_secure_peers = enables && !accepts,
                        .accepts_insecure_peers = accepts};
-  if (auto error = fields->error()) return std::unexpected(*std::move(error));
+  if (auto error = fields.error()) return std::unexpected(*std::move(error));
   return parsed;
 }
 
 ParsedChange parse_user_change(const io::HttpRequest& request, const HttpTarget& target) {
-  const auto name = name_in_path(target.path);
-  if (!name) return std::unexpected(name.error());
-  if (request.method == io::HttpMethod::kDelete) return AccessRequest{{kv::RemoveUser{*name}}};
+  const auto name = TRY(name_in_path(target.path));
+  if (request.method == io::HttpMethod::kDelete) return AccessRequest{{kv::RemoveUser{name}}};
   const bool creates = request.method == io::HttpMethod::kPost;
-  if (creates && !kv::valid_user_name(*name)) return std::unexpected(bad_access_name());
+  if (creates && !kv::valid_user_name(name)) return std::unexpected(bad_access_name());
   auto fields = read_json_body(request);
   if (!fields && fields.error().status == 415) return std::unexpected(std::move(fields.error()));
-  if (auto parsed = fields ? read_user_body(*fields, *name, creates) : std::nullopt)
+  if (auto parsed = fields ? read_user_body(*fields, name, creates) : std::nullopt)
     return *std::move(parsed);
   // The parser's own errors quote the body, which may contain a password.
   return std::unexpected(bad_request(
@@ -293,31 +289,28 @@ ParsedChange parse_user_change(const io::HttpRequest& request, const HttpTarget&
 
 ParsedChange parse_token_change(const io::HttpRequest& request, const HttpTarget& target) {
   const std::size_t end = target.path.find("/tokens", kNameOffset);
-  const auto name = name_in_path(target.path.substr(0, end));
-  if (!name) return std::unexpected(name.error());
+  const auto name = TRY(name_in_path(target.path.substr(0, end)));
   const std::string_view rest = target.path.substr(end + std::string_view("/tokens").size());
-  if (rest.empty()) return AccessRequest{.command = {kv::AddToken{*name, {}}}, .wants_token = true};
+  if (rest.empty()) return AccessRequest{.command = {kv::AddToken{name, {}}}, .wants_token = true};
   const auto id = parse_number(rest.substr(1), 1, io::kLastNumber);
   if (id && request.method == io::HttpMethod::kDelete)
-    return AccessRequest{{kv::RevokeToken{*name, *id}}};
+    return AccessRequest{{kv::RevokeToken{name, *id}}};
   return std::unexpected(bad_request("a token is revoked by its id, " + number_from(1)));
 }
 
 ParsedChange parse_role_change(const io::HttpRequest& request, const HttpTarget& target) {
   // Room for the largest role, even if each byte of its keys is escaped.
   constexpr std::size_t kMaxBodyBytes = 16 * kv::kMaxRoleBytes;
-  const auto name = name_in_path(target.path);
-  if (!name) return std::unexpected(name.error());
-  if (request.method == io::HttpMethod::kDelete) return AccessRequest{{kv::RemoveRole{*name}}};
+  const auto name = TRY(name_in_path(target.path));
+  if (request.method == io::HttpMethod::kDelete) return AccessRequest{{kv::RemoveRole{name}}};
   if (request.body.size() > kMaxBodyBytes)
     return std::unexpected(too_large("the JSON of a role has at most 256 KiB"));
-  auto fields = read_json_body(request);
-  if (!fields) return std::unexpected(std::move(fields.error()));
-  if (fields->has("name") && fields->text("name") != *name)
-    fields->check("name", failure("it differs from the name in the path"));
-  kv::Role role{*name, read_rights(*fields), read_key_ranges(*fields, "read"),
-                read_key_ranges(*fields, "write")};
-  if (auto error = fields->error()) return std::unexpected(*std::move(error));
+  auto fields = TRY(read_json_body(request));
+  if (fields.has("name") && fields.text("name") != name)
+    fields.check("name", failure("it differs from the name in the path"));
+  kv::Role role{name, read_rights(fields), read_key_ranges(fields, "read"),
+                read_key_ranges(fields, "write")};
+  if (auto error = fields.error()) return std::unexpected(*std::move(error));
   return AccessRequest{{kv::SetRole{std::move(role)}}};
 }
 
@@ -331,9 +324,8 @@ ParsedChange parse_own_change(const io::HttpRequest& request, const HttpTarget& 
 }
 
 Result<std::optional<std::string>> old_password_in(const io::HttpRequest& request) {
-  const auto change = read_password_change(request);
-  if (!change) return std::unexpected(change.error());
-  return authorization_with(change->old);
+  const auto change = TRY(read_password_change(request));
+  return authorization_with(change.old);
 }
 
 std::optional<ApiError> check_names(const AccessRequest& request, const kv::Store& store) {

@@ -101,24 +101,23 @@ io::HttpResponse render_purge(const PurgeRequests::Answer& answer) {
 
 std::expected<BackupReportRequest, ApiError> parse_backup_report(const io::HttpRequest& request,
                                                                  const HttpTarget& /*target*/) {
-  auto fields = read_json_body(request);
-  if (!fields) return std::unexpected(std::move(fields.error()));
-  fields->allow_null("age_ms");
+  auto fields = TRY(read_json_body(request));
+  fields.allow_null("age_ms");
   BackupReportRequest parsed{
-      .report = {.target = fields->text("target"),
-                 .age_ms = fields->optional_number("age_ms"),
-                 .interval_ms = fields->number("interval_ms", kLongestBackupIntervalMs)}};
+      .report = {.target = fields.text("target"),
+                 .age_ms = fields.optional_number("age_ms"),
+                 .interval_ms = fields.number("interval_ms", kLongestBackupIntervalMs)}};
   if (!is_backup_target(parsed.report.target)) {
-    fields->fail("the field 'target' must have 1 to " + std::to_string(kBackupTargetBytes) +
-                 " bytes");
+    fields.fail("the field 'target' must have 1 to " + std::to_string(kBackupTargetBytes) +
+                " bytes");
   }
-  if (fields->has("cluster_id")) {
-    const std::string id = lower_case(fields->text("cluster_id"));
+  if (fields.has("cluster_id")) {
+    const std::string id = lower_case(fields.text("cluster_id"));
     if (id.size() != 16 || id.find_first_not_of("0123456789abcdef") != std::string::npos)
-      fields->fail("the field 'cluster_id' must have 16 hexadecimal digits");
+      fields.fail("the field 'cluster_id' must have 16 hexadecimal digits");
     parsed.cluster_id = id;
   }
-  if (auto error = fields->error()) return std::unexpected(*std::move(error));
+  if (auto error = fields.error()) return std::unexpected(*std::move(error));
   return parsed;
 }
 

@@ -86,22 +86,21 @@ io::HttpResponse render_compression(const kv::StoreState& store, const Caller& c
 
 std::expected<ReplicaRequest, ApiError> parse_change_excluded(const io::HttpRequest& request,
                                                               const HttpTarget& /*target*/) {
-  auto fields = read_json_body(request);
-  if (!fields) return std::unexpected(std::move(fields.error()));
+  auto fields = TRY(read_json_body(request));
   kv::ChangeCompression change;
   if (request.method == io::HttpMethod::kPut) {
-    if (!fields->has("excluded"))
-      fields->fail("the field 'excluded' is missing: list all prefixes, or give [] for none");
-    change.excluded = read_prefixes(*fields, "excluded");
+    if (!fields.has("excluded"))
+      fields.fail("the field 'excluded' is missing: list all prefixes, or give [] for none");
+    change.excluded = read_prefixes(fields, "excluded");
   } else {
-    change.added = read_prefixes(*fields, "add");
-    change.removed = read_prefixes(*fields, "remove");
+    change.added = read_prefixes(fields, "add");
+    change.removed = read_prefixes(fields, "remove");
     if (!change.changes_single_prefixes())
-      fields->fail("no prefix is given: list some in 'add' or 'remove'");
+      fields.fail("no prefix is given: list some in 'add' or 'remove'");
     if (std::ranges::find_first_of(change.added, change.removed) != change.added.end())
-      fields->fail("'add' and 'remove' have the same prefix: list it only once");
+      fields.fail("'add' and 'remove' have the same prefix: list it only once");
   }
-  if (auto error = fields->error()) return std::unexpected(*std::move(error));
+  if (auto error = fields.error()) return std::unexpected(*std::move(error));
   return compression_write(std::move(change));
 }
 

@@ -25,9 +25,8 @@ std::expected<EventsRequest, ApiError> parse_events_request(const io::HttpReques
           bad_parameter("from must be the id of an event, " + number_from(0, kMost)));
     }
   }
-  const auto seen = last_event_id(request);
-  if (!seen) return std::unexpected(seen.error());
-  if (*seen) parsed.from = **seen + 1;
+  const auto seen = TRY(last_event_id(request));
+  if (seen) parsed.from = *seen + 1;
   return parsed;
 }
 

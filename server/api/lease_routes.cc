@@ -125,12 +125,11 @@ std::expected<ReplicaRequest, ApiError> parse_leases(const io::HttpRequest& requ
 
 std::expected<ReplicaRequest, ApiError> parse_one_lease(const io::HttpRequest& request,
                                                         const HttpTarget& target) {
-  const auto id = lease_id_in_path(target.path.substr(kOneLease.size()));
-  if (!id) return std::unexpected(id.error());
-  if (request.method == io::HttpMethod::kDelete) return json_write(kv::RevokeLease{*id});
+  const auto id = TRY(lease_id_in_path(target.path.substr(kOneLease.size())));
+  if (request.method == io::HttpMethod::kDelete) return json_write(kv::RevokeLease{id});
   ReplicaRequest parsed;
-  parsed.body = kv::LeaseQuery{.id = *id, .keep_alive = false};
-  parsed.answer = {.large = true, .error_style = ErrorStyle::kJson, .lease = *id};
+  parsed.body = kv::LeaseQuery{.id = id, .keep_alive = false};
+  parsed.answer = {.large = true, .error_style = ErrorStyle::kJson, .lease = id};
   return parsed;
 }
 
@@ -138,11 +137,10 @@ std::expected<ReplicaRequest, ApiError> parse_keep_alive(const io::HttpRequest& 
                                                          const HttpTarget& target) {
   std::string_view text = target.path.substr(kOneLease.size());
   text.remove_suffix(kKeepAlive.size());
-  const auto id = lease_id_in_path(text);
-  if (!id) return std::unexpected(id.error());
+  const auto id = TRY(lease_id_in_path(text));
   ReplicaRequest parsed;
-  parsed.body = kv::LeaseQuery{.id = *id, .keep_alive = true};
-  parsed.answer = {.writes = true, .error_style = ErrorStyle::kJson, .lease = *id};
+  parsed.body = kv::LeaseQuery{.id = id, .keep_alive = true};
+  parsed.answer = {.writes = true, .error_style = ErrorStyle::kJson, .lease = id};
   return parsed;
 }
 

@@ -83,13 +83,9 @@ std::expected<ReplicaRequest, ApiError> parse_lock_request(const io::HttpRequest
   ReplicaRequest parsed;
   parsed.answer = {.writes = true, .error_style = ErrorStyle::kJson};
   if (request.method == io::HttpMethod::kPost) {
-    auto acquire = parse_acquire(*std::move(name), target);
-    if (!acquire) return std::unexpected(std::move(acquire.error()));
-    parsed.body = *std::move(acquire);
+    parsed.body = TRY(parse_acquire(*std::move(name), target));
   } else {
-    auto release = parse_release(*std::move(name), target);
-    if (!release) return std::unexpected(std::move(release.error()));
-    parsed.body = *std::move(release);
+    parsed.body = TRY(parse_release(*std::move(name), target));
   }
   return parsed;
 }

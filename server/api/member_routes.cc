@@ -63,10 +63,9 @@ raft::AdminRequest read_transfer(JsonFields& fields) {
 // Reads a request's body with one of these functions.
 std::expected<raft::AdminRequest, ApiError> parse_body(const io::HttpRequest& request,
                                                        raft::AdminRequest (*read)(JsonFields&)) {
-  auto fields = read_json_body(request);
-  if (!fields) return std::unexpected(std::move(fields.error()));
-  raft::AdminRequest parsed = read(*fields);
-  if (auto error = fields->error()) return std::unexpected(*std::move(error));
+  auto fields = TRY(read_json_body(request));
+  raft::AdminRequest parsed = read(fields);
+  if (auto error = fields.error()) return std::unexpected(*std::move(error));
   return parsed;
 }
 

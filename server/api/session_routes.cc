@@ -27,20 +27,18 @@ std::expected<ReplicaRequest, ApiError> parse_close_session(const io::HttpReques
 
 std::expected<std::optional<kv::SessionWrite>, ApiError> session_write_of(
     const io::HttpRequest& request) {
-  const auto session = single_header(request, "Anchor-Session");
-  if (!session) return std::unexpected(session.error());
-  const auto sequence = single_header(request, "Anchor-Sequence");
-  if (!sequence) return std::unexpected(sequence.error());
-  if (!*session && !*sequence) return std::nullopt;
-  if (!*session || !*sequence) {
+  const auto session = TRY(single_header(request, "Anchor-Session"));
+  const auto sequence = TRY(single_header(request, "Anchor-Sequence"));
+  if (!session && !sequence) return std::nullopt;
+  if (!session || !sequence) {
     return std::unexpected(
         bad_request("Anchor-Session and Anchor-Sequence go together; one is missing"));
   }
-  const auto id = parse_number(**session, 1, io::kLastNumber);
+  const auto id = parse_number(*session, 1, io::kLastNumber);
   if (!id) {
     return std::unexpected(bad_request("Anchor-Session must be a session's id, " + number_from(1)));
   }
-  const auto number = parse_number(**sequence, 1, io::kLastNumber);
+  const auto number = parse_number(*sequence, 1, io::kLastNumber);
   if (!number) return std::unexpected(bad_request("Anchor-Sequence must be " + number_from(1)));
   return kv::SessionWrite{kv::SessionId(*id), *number};
 }

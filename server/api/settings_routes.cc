@@ -16,23 +16,22 @@ std::expected<ReplicaRequest, ApiError> parse_change_settings(const io::HttpRequ
   for (const QueryParameter& parameter : target.parameters) {
     if (auto error = read_flag(parameter, forced)) return std::unexpected(*std::move(error));
   }
-  auto fields = read_json_body(request);
-  if (!fields) return std::unexpected(std::move(fields.error()));
+  auto fields = TRY(read_json_body(request));
   kv::ChangeSettings change;
   for (const kv::Setting& setting : kv::kSettings) {
     const std::string name(setting.name);
-    const auto value = fields->optional_number(name.c_str());
+    const auto value = fields.optional_number(name.c_str());
     if (!value) continue;
     // The `operate` permission must not open a way around access control.
     if (setting.value == &kv::Settings::insecure_peers)
-      fields->check(name.c_str(), failure("is set by 'anchorctl auth enable --insecure-peers'"));
+      fields.check(name.c_str(), failure("is set by 'anchorctl auth enable --insecure-peers'"));
     if (*value < setting.least || *value > setting.most) {
-      fields->check(name.c_str(), failure("must be from " + std::to_string(setting.least) + " to " +
-                                          std::to_string(setting.most)));
+      fields.check(name.c_str(), failure("must be from " + std::to_string(setting.least) + " to " +
+                                         std::to_string(setting.most)));
     }
     change.values.push_back({name, *value});
   }
-  if (auto error = fields->error()) return std::unexpected(*std::move(error));
+  if (auto error = fields.error()) return std::unexpected(*std::move(error));
   const bool expands_values =
       std::ranges::count(change.values, kv::SettingValue{"compression", 0}) > 0;
   const bool sets_level =

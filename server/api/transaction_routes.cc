@@ -195,12 +195,11 @@ std::expected<kv::Transaction, ApiError> read_transaction(const io::HttpRequest&
     return std::unexpected(
         bad_request(R"(the body is missing: {"compare": [], "success": [], "failure": []})"));
   }
-  auto body = read_json_body(request);
-  if (!body) return std::unexpected(std::move(body.error()));
-  auto compare = body->array("compare");
-  auto success = body->array("success");
-  auto failure_list = body->array("failure");
-  if (auto error = body->error()) return std::unexpected(std::move(*error));
+  auto body = TRY(read_json_body(request));
+  auto compare = body.array("compare");
+  auto success = body.array("success");
+  auto failure_list = body.array("failure");
+  if (auto error = body.error()) return std::unexpected(std::move(*error));
   kv::Transaction transaction;
   auto error = read_list(compare, "compare", read_compare, transaction.compare);
   if (!error) error = read_list(success, "success", read_operation, transaction.success);
@@ -224,12 +223,10 @@ std::expected<kv::Transaction, ApiError> read_transaction(const io::HttpRequest&
 
 std::expected<ReplicaRequest, ApiError> parse_transaction(const io::HttpRequest& request,
                                                           const HttpTarget& /*target*/) {
-  const auto session = session_write_of(request);
-  if (!session) return std::unexpected(session.error());
-  auto transaction = read_transaction(request);
-  if (!transaction) return std::unexpected(std::move(transaction.error()));
-  const bool large = returns_items(*transaction);
-  ReplicaRequest parsed = json_write(*std::move(transaction), *session);
+  const auto session = TRY(session_write_of(request));
+  auto transaction = TRY(read_transaction(request));
+  const bool large = returns_items(transaction);
+  ReplicaRequest parsed = json_write(std::move(transaction), session);
   parsed.answer.large = large;
   return parsed;
 }

@@ -68,9 +68,8 @@ std::expected<WatchRequest, ApiError> parse_watch_request(const io::HttpRequest&
   for (const QueryParameter& parameter : target.parameters) {
     if (auto error = parser.take(parameter)) return std::unexpected(*std::move(error));
   }
-  const auto seen = last_event_id(request);
-  if (!seen) return std::unexpected(seen.error());
-  if (*seen) parser.take_last_event_id(**seen);
+  const auto seen = TRY(last_event_id(request));
+  if (seen) parser.take_last_event_id(*seen);
   auto parsed = std::move(parser).finish();
   if (parsed) parsed->error_style = error_style(request);
   return parsed;

@@ -19,14 +19,12 @@ constexpr Duration kLookupInterval = 1s;
 
 Result<NamedServers> look_up_servers(const std::string& entry) {
   if (const auto name = io::parse_host_port(entry)) {
-    const auto ips = io::look_up_host(name->host);
-    if (!ips) return std::unexpected(ips.error());
-    return servers_behind(*name, *ips);
+    const auto ips = TRY(io::look_up_host(name->host));
+    return servers_behind(*name, ips);
   }
-  const auto targets = look_up_srv(entry);
-  if (!targets) return std::unexpected(targets.error());
+  const auto targets = TRY(look_up_srv(entry));
   std::set<std::string> addresses;
-  for (const io::HostPort& target : *targets) addresses.insert(io::to_text(target));
+  for (const io::HostPort& target : targets) addresses.insert(io::to_text(target));
   return NamedServers{{addresses.begin(), addresses.end()}, addresses.size()};
 }
 

@@ -21,9 +21,8 @@ constexpr Duration kSplitCallTimeout = 5s;
 }  // namespace
 
 Result<MemberStanding> decode_old_cluster(const Bytes& frame) {
-  const auto standing = codec::decode_standing(frame);
-  if (!standing) return std::unexpected(standing.error());
-  if (const auto* old = std::get_if<MemberStanding>(&*standing)) return *old;
+  const auto standing = TRY(codec::decode_standing(frame));
+  if (const auto* old = std::get_if<MemberStanding>(&standing)) return *old;
   return failure("it names no members");
 }
 

@@ -26,10 +26,9 @@ std::string with_checksum_line(std::string_view text) {
 
 Result<DatedBackupTable> read_backup_reports(const std::string& path) {
   constexpr std::size_t kMostBytes = 1 << 20;
-  const Result<std::string> file = io::read_small_file(path, kMostBytes);
-  if (!file) return std::unexpected(file.error());
-  const std::string_view text = std::string_view(*file).substr(file->find('\n') + 1);
-  auto dated = with_checksum_line(text) == *file ? decode_backup_table(text) : std::nullopt;
+  const std::string file = TRY(io::read_small_file(path, kMostBytes));
+  const std::string_view text = std::string_view(file).substr(file.find('\n') + 1);
+  auto dated = with_checksum_line(text) == file ? decode_backup_table(text) : std::nullopt;
   if (!dated) return failure(path + " is damaged");
   return *std::move(dated);
 }

@@ -82,20 +82,19 @@ void LogShrinker::begin(bool purges, Done done) {
 Result<LogShrinker::Offer> LogShrinker::prepare(bool purges, std::uint64_t room) {
   if (const auto volume = io::volume_of(store_.directory()); volume && volume->free < room)
     return failure("its copy needs " + monitor::amount(room) + " of free disk space");
-  Result<io::SmallerCopy> copy = store_.begin_copy();
-  if (!copy) return std::unexpected(copy.error());
+  io::SmallerCopy copy = TRY(store_.begin_copy());
   Result<bool> more = true;
   while (more && *more) {
     const auto began = io::Rests::Clock::now();
-    more = stop_ ? failure("the server stops") : store_.continue_copy(*copy);
+    more = stop_ ? failure("the server stops") : store_.continue_copy(copy);
     rests_.rest_after(began, io::Rests::kShort);
   }
   if (!more) {
-    store_.abandon_copy(*copy);
+    store_.abandon_copy(copy);
     return std::unexpected(more.error());
   }
-  const raft::Index cut = copy->cut();
-  return Offer{store_.offer_copy(*std::move(copy), purges), cut};
+  const raft::Index cut = copy.cut();
+  return Offer{store_.offer_copy(std::move(copy), purges), cut};
 }
 
 void LogShrinker::follow_offer(Instant now) {

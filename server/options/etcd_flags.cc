@@ -104,18 +104,15 @@ Result<void> read_etcd_variables(const Environment& environment, EtcdFlags& flag
     std::ranges::replace(name, '_', '-');
     const EtcdFlag* flag = find_etcd_flag(name);
     if (has_own_variable(name) && !text.empty()) {
-      if (auto set = set_own_option(flags, name, {text, variable, "environment " + variable}); !set)
-        return set;
+      TRY(set_own_option(flags, name, {text, variable, "environment " + variable}));
     } else if (name == "enable-v2") {
       // etcd 3.6 refuses the flag, but ignores the variable.
       if (switch_text(text).value_or("") != "false")
         flags.notes.push_back(variable + " has no effect: anchor serves only etcd's v3 API");
     } else if (flag == nullptr) {
       flags.notes.push_back(variable + " in the environment is not a flag of etcd");
-    } else if (auto set = set_etcd_flag(flags, *flag, {text, variable, "environment " + variable});
-               !set) {
-      return set;
-    }
+    } else
+      TRY(set_etcd_flag(flags, *flag, {text, variable, "environment " + variable}));
   }
   return {};
 }
@@ -138,7 +135,7 @@ Result<void> read_etcd_arguments(std::span<const std::string> arguments, EtcdFla
     }
     const EtcdFlag* flag = find_etcd_flag(name);
     if (flag == nullptr) {
-      if (auto read = read_own_option(arguments, i, name, flags); !read) return read;
+      TRY(read_own_option(arguments, i, name, flags));
       continue;
     }
     std::string text = written == word ? "true" : word.substr(written.size() + 1);
@@ -150,8 +147,7 @@ Result<void> read_etcd_arguments(std::span<const std::string> arguments, EtcdFla
     if (text.empty() && name == "initial-cluster-state")
       return failure(written + ": the value is empty");
     if (name == "initial-cluster") flags.has_empty_cluster = text.empty();
-    if (auto set = set_etcd_flag(flags, *flag, {text, written, "flag " + written}); !set)
-      return set;
+    TRY(set_etcd_flag(flags, *flag, {text, written, "flag " + written}));
   }
   return {};
 }
@@ -241,7 +237,7 @@ class YamlReader {
   // etcd would skip an unknown key, but it may be a misspelt one that protects something. So such a
   // key may only hold a map that is used elsewhere.
   Result<void> run(const YAML::Node& keys) && {
-    if (auto read = read_section(keys, ""); !read) return read;
+    TRY(read_section(keys, ""));
     for (const Unknown& unknown : unknown_) {
       const auto is_it = [&](const YAML::Node& used) { return used.is(unknown.value); };
       if (!unknown.defines || std::ranges::none_of(used_, is_it))
@@ -274,7 +270,7 @@ class YamlReader {
       for (const auto& entry : each) {
         const bool counts = first_maps.emplace(entry.first.Scalar(), &each).first->second == &each;
         if (!counts || is_merge_key(entry.first)) continue;
-        if (auto read = read_entry(entry.first, entry.second, section); !read) return read;
+        TRY(read_entry(entry.first, entry.second, section));
       }
     }
     return {};

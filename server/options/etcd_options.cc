@@ -134,10 +134,9 @@ class FlagTranslator {
   }
 
   Result<void> members() {
-    const auto own = urls_in(own_urls_);
-    if (!own) return std::unexpected(own.error());
+    const auto own = TRY(urls_in(own_urls_));
     std::string alone;
-    for (const io::Url& url : *own) append_item(alone, id_ + "=" + url.text);
+    for (const io::Url& url : own) append_item(alone, id_ + "=" + url.text);
     const EtcdValue cluster = get("initial-cluster", alone);
     const EtcdValue state = get("initial-cluster-state", "new");
     if (state.text != "new" && state.text != "existing")
@@ -228,8 +227,7 @@ class FlagTranslator {
                 "with --auto-tls");
       return {};
     }
-    if (auto given = require({"cert-file", "key-file"}, "a URL for clients is https"); !given)
-      return given;
+    TRY(require({"cert-file", "key-file"}, "a URL for clients is https"));
     set("tls-cert", get("cert-file"));
     set("tls-key", get("key-file"));
     // etcd requires a certificate as soon as it has a CA. Only the switch makes it name a user.

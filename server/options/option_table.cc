@@ -266,7 +266,7 @@ Result<void> set_etcd_rules(Options& options, std::string_view text) {
 // --- Options with rules of their own ------------------------------------------------------------
 
 Result<void> set_id(Options& options, std::string_view text) {
-  if (auto sound = io::check_server_id(text); !sound) return sound;
+  TRY(io::check_server_id(text));
   options.id = text;
   options.id_given = true;
   return {};
@@ -276,14 +276,13 @@ Result<void> set_id(Options& options, std::string_view text) {
 // the same.
 Result<void> set_listen_host(std::string& target, std::string_view text, std::uint16_t port,
                              std::string_view port_name) {
-  const auto parsed = io::parse_written_host(text);
-  if (!parsed) return std::unexpected(parsed.error());
-  if (parsed->port != 0 && parsed->port != port) {
+  const auto parsed = TRY(io::parse_written_host(text));
+  if (parsed.port != 0 && parsed.port != port) {
     return failure("'" + std::string(text) + "' has another port than " + std::string(port_name) +
                    ", which is " + std::to_string(port) + ": give " + std::string(port_name) + " " +
-                   std::to_string(parsed->port));
+                   std::to_string(parsed.port));
   }
-  target = parsed->host;
+  target = parsed.host;
   return {};
 }
 
@@ -312,11 +311,10 @@ Result<void> set_io_threads(Options& options, std::string_view text) {
 
 Result<void> set_cipher_suites(Options& options, std::string_view text) {
   std::vector<std::string> names;
-  if (auto set = set_names(names, text); !set) return set;
+  TRY(set_names(names, text));
   for (const std::string& name : names) {
-    const auto suite = io::find_cipher_suite(name);
-    if (!suite) return std::unexpected(suite.error());
-    options.tls.protocol.cipher_suites.push_back(*suite);
+    const auto suite = TRY(io::find_cipher_suite(name));
+    options.tls.protocol.cipher_suites.push_back(suite);
   }
   return {};
 }
@@ -324,15 +322,14 @@ Result<void> set_cipher_suites(Options& options, std::string_view text) {
 // URLs with the same name are those of one server.
 Result<void> set_peer_urls(Options& options, std::string_view text) {
   std::vector<std::string> items;
-  if (auto set = set_names(items, text); !set) return set;
+  TRY(set_names(items, text));
   std::map<std::string, std::vector<io::Url>> named;
   for (const std::string& item : items) {
     const std::size_t equals = item.substr(0, item.rfind("://")).find('=');
     const bool has_name = equals != std::string::npos;
-    auto url = io::parse_url(has_name ? item.substr(equals + 1) : item);
-    if (!url) return std::unexpected(url.error());
+    auto url = TRY(io::parse_url(has_name ? item.substr(equals + 1) : item));
     (has_name ? named[item.substr(0, equals)] : options.peer_urls.emplace_back())
-        .push_back(*std::move(url));
+        .push_back(std::move(url));
   }
   for (auto& [name, urls] : named) options.peer_urls.push_back(std::move(urls));
   return {};
@@ -341,18 +338,16 @@ Result<void> set_peer_urls(Options& options, std::string_view text) {
 Result<void> set_peers(Options& options, std::string_view text) {
   return set_list(options.peers, text, [](std::string_view item) -> Result<std::string> {
     if (std::string name = lower_case(unquoted(item)); io::is_srv_name(name)) return name;
-    const auto address = io::parse_written_address(item);
-    if (!address) return std::unexpected(address.error());
-    if (io::is_srv_name(address->host))
-      return failure("an SRV name has no port: give " + address->host);
-    return io::to_text(*address);
+    const auto address = TRY(io::parse_written_address(item));
+    if (io::is_srv_name(address.host))
+      return failure("an SRV name has no port: give " + address.host);
+    return io::to_text(address);
   });
 }
 
 Result<void> set_founders(Options& options, std::string_view text) {
   auto set = set_list(options.founders, text, [](std::string_view item) -> Result<std::string> {
-    if (auto sound = io::check_server_id(unquoted(item)); !sound)
-      return std::unexpected(sound.error());
+    TRY(io::check_server_id(unquoted(item)));
     return std::string(unquoted(item));
   });
   if (options.founders.size() <= kMostFounders) return set;
@@ -367,7 +362,7 @@ Result<void> set_peer_addresses(Options& options, std::string_view text) {
   for (const std::string& pair : pairs) {
     const std::string id = pair.substr(0, pair.find('='));
     if (id == pair) return failure(in_quotes(pair) + " is not ID=HOST:PORT");
-    if (auto sound = io::check_server_id(id); !sound) return sound;
+    TRY(io::check_server_id(id));
     if (options.peer_addresses.contains(id)) return failure(id + " is listed twice");
     set = set_advertised(options.peer_addresses[id], pair.substr(id.size() + 1));
     if (!set) break;
@@ -391,14 +386,13 @@ Result<void> set_snapshot_bytes(Options& options, std::string_view text) {
 }
 
 Result<void> set_request_bytes(Options& options, std::string_view text) {
-  const auto size = parse_size(text, 1, UINT64_MAX);
-  if (!size) return std::unexpected(size.error());
-  if (*size > kv::kLargeValueBytes) {
+  const auto size = TRY(parse_size(text, 1, UINT64_MAX));
+  if (size > kv::kLargeValueBytes) {
     return failure(
         "at most 1572864 (1.5 MiB), the largest value for which anchor's snapshots and the "
         "messages between its servers are made. Remove the option if no value is larger");
   }
-  options.etcd_limits.request_bytes = *size;
+  options.etcd_limits.request_bytes = size;
   return {};
 }
 

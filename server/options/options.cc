@@ -149,8 +149,8 @@ Result<void> complete(Options& options) {
       (options.etcd_port == options.port || options.etcd_port == options.http_port)) {
     return failure("--etcd-port must differ from --port and --http-port");
   }
-  if (auto completed = complete_addresses(options); !completed) return completed;
-  if (auto checked = complete_tls(options); !checked) return checked;
+  TRY(complete_addresses(options));
+  TRY(complete_tls(options));
   if (options.dir.empty()) options.dir = "./data/" + options.id;
   if (options.heartbeat_interval * 3 >= options.election_timeout) {
     return failure("--heartbeat-interval: it must be below a third of --election-timeout");
@@ -254,9 +254,7 @@ Result<std::vector<ChosenOption>> choose(const CommandLine& line, Environment en
   if (path) path = std::string(unquoted(*path));
   GivenOptions file;
   if (path) {
-    auto read = read_options_file(*path);
-    if (!read) return std::unexpected(read.error());
-    file = std::move(*read);
+    file = TRY(read_options_file(*path));
   }
   environment = without_client_tls(std::move(environment), line, file);
   std::vector<ChosenOption> chosen;
@@ -337,18 +335,17 @@ std::expected<Options, Exit> parse_options(const std::vector<std::string>& argum
     return parse_as_etcd(words.subspan(1), environment, check);
   if (words.size() > 1 && words[1] == "etcd")
     return parse_as_etcd(words.subspan(2), environment, check);
-  const auto line = read_command_line(arguments);
-  if (!line) return std::unexpected(line.error());
-  const auto chosen = choose(*line, environment);
+  const auto line = TRY(read_command_line(arguments));
+  const auto chosen = choose(line, environment);
   if (!chosen) return std::unexpected(usage_error(chosen.error().message));
 
   Options options;
-  options.tui = line->tui;
+  options.tui = line.tui;
   options.unknown_variables = unknown_variables(environment);
   if (const auto applied = apply_all(*chosen, options); !applied) {
     return std::unexpected(usage_error(applied.error().message));
   }
-  if (line->print_config) return std::unexpected(Exit{0, options_text(*chosen, options)});
+  if (line.print_config) return std::unexpected(Exit{0, options_text(*chosen, options)});
   return options;
 }
 

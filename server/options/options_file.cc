@@ -134,13 +134,12 @@ Result<std::string> read_configuration_text(const std::string& path) {
 }
 
 Result<GivenOptions> read_options_file(const std::string& path) {
-  const auto text = read_configuration_text(path);
-  if (!text) return std::unexpected(text.error());
-  if (const auto flat = io::check_toml_depth(*text); !flat)
+  const auto text = TRY(read_configuration_text(path));
+  if (const auto flat = io::check_toml_depth(text); !flat)
     return failure(path + ": " + flat.error().message);
   GivenOptions given;
   try {
-    const toml::table table = toml::parse(*text);
+    const toml::table table = toml::parse(text);
     for (const auto& [key, node] : table) {
       std::string name(key.str());
       std::ranges::replace(name, '_', '-');
@@ -158,7 +157,7 @@ Result<GivenOptions> read_options_file(const std::string& path) {
       given[name] = {std::move(*value), std::move(place)};
     }
   } catch (const toml::parse_error& error) {
-    return failure(path + ": " + place_text(error.source().begin) + ": " + describe(error, *text));
+    return failure(path + ": " + place_text(error.source().begin) + ": " + describe(error, text));
   }
   return given;
 }

@@ -69,7 +69,7 @@ Result<void> complete_files(Options& options) {
   if (own_files && tls.peer_automatic)
     return failure("--tls-peer-auto uses no files: remove it, or the files for the peer port");
   const bool shares = !own_files && !plain && !tls.peer_automatic && !tls.automatic;
-  if (auto checked = check_client_files(options, shares); !checked) return checked;
+  TRY(check_client_files(options, shares));
   if (plain || tls.peer_automatic) return {};
   if (shares) {
     tls.peer_cert = tls.cert;

@@ -89,9 +89,7 @@ std::string hex(unsigned value) {
 Result<std::string> read_written_text(std::string_view bytes) {
   std::string text(bytes);
   if (const auto order = utf16_order(bytes)) {
-    auto converted = from_utf16(bytes, *order);
-    if (!converted) return converted;
-    text = std::move(*converted);
+    text = TRY(from_utf16(bytes, *order));
   }
   if (text.starts_with("\xef\xbb\xbf")) text.erase(0, 3);
   if (valid_utf8(text)) return text;

@@ -97,7 +97,7 @@ Result<std::shared_ptr<spdlog::sinks::sink>> open_sink(const std::string& path,
 
 Result<void> check_log_files(const Options& options) {
   for (const std::string& path : options.log_files) {
-    if (auto writable = check_log_file(path); !writable) return writable;
+    TRY(check_log_file(path));
   }
   return {};
 }
@@ -105,9 +105,8 @@ Result<void> check_log_files(const Options& options) {
 Result<io::LineWriter::Target> open_log_file(const std::string& path, const Options& options,
                                              std::shared_ptr<const Reopenings> requested) {
   const auto open = std::bind_front(open_sink, path, options.log_file_bytes, options.old_log_files);
-  const auto first = open();
-  if (!first) return std::unexpected(first.error());
-  return [open, sink = *first, requested = std::move(requested),
+  const auto first = TRY(open());
+  return [open, sink = first, requested = std::move(requested),
           done = std::uint64_t()](std::string_view lines) mutable {
     if (const std::uint64_t count = *requested; count != done) {
       if (const auto next = open()) {

@@ -46,14 +46,13 @@ std::expected<HttpTarget, ApiError> parse_target(std::string_view target) {
       return std::unexpected(
           bad_parameter("there are more than " + std::to_string(kMostParameters) + " parameters"));
     }
-    auto parameter = parse_parameter(query.substr(0, size));
-    if (!parameter) return std::unexpected(std::move(parameter.error()));
-    const auto repeats = [&](const QueryParameter& other) { return other.name == parameter->name; };
+    auto parameter = TRY(parse_parameter(query.substr(0, size)));
+    const auto repeats = [&](const QueryParameter& other) { return other.name == parameter.name; };
     if (std::ranges::any_of(parsed.parameters, repeats)) {
       return std::unexpected(
-          bad_parameter("the parameter " + in_quotes(parameter->text) + " is given twice"));
+          bad_parameter("the parameter " + in_quotes(parameter.text) + " is given twice"));
     }
-    parsed.parameters.push_back(std::move(*parameter));
+    parsed.parameters.push_back(std::move(parameter));
     query.remove_prefix(std::min(size + 1, query.size()));
   }
   return parsed;
@@ -85,11 +84,10 @@ std::expected<std::optional<std::string_view>, ApiError> single_header(
 
 std::expected<std::optional<std::uint64_t>, ApiError> last_event_id(
     const io::HttpRequest& request) {
-  const auto text = single_header(request, "Last-Event-ID");
-  if (!text) return std::unexpected(text.error());
+  const auto text = TRY(single_header(request, "Last-Event-ID"));
   // A browser that has seen no event sends no such header, or an empty one.
-  if (!*text || (*text)->empty()) return std::nullopt;
-  const auto seen = parse_number(**text, 1, io::kLastNumber - 1);
+  if (!text || text->empty()) return std::nullopt;
+  const auto seen = parse_number(*text, 1, io::kLastNumber - 1);
   if (!seen) {
     return std::unexpected(bad_request("Last-Event-ID must be the id of an event, " +
                                        number_from(1, io::kLastNumber - 1)));

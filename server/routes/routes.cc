@@ -64,9 +64,8 @@ struct Route {
 // Parses with the function of a route, which returns the route's own type of request.
 template <auto parser>
 Parsed by(const io::HttpRequest& request, const HttpTarget& target) {
-  auto parsed = parser(request, target);
-  if (!parsed) return std::unexpected(std::move(parsed.error()));
-  return Parsed(std::in_place, *std::move(parsed));
+  auto parsed = TRY(parser(request, target));
+  return Parsed(std::in_place, std::move(parsed));
 }
 // For requests in which there is nothing to parse.
 template <auto request>
@@ -265,9 +264,8 @@ std::optional<ApiError> check_content(const io::HttpRequest& request) {
 }
 
 Parsed parse(const Route& route, const io::HttpRequest& request) {
-  const auto target = parse_target(request.target);
-  if (!target) return std::unexpected(target.error());
-  if (auto error = check_parameters(route, *target)) return std::unexpected(*std::move(error));
+  const auto target = TRY(parse_target(request.target));
+  if (auto error = check_parameters(route, target)) return std::unexpected(*std::move(error));
   const MethodSet method = set_of(request.method);
   if ((route.rules.with_body & method) == 0 && !request.body.empty()) {
     return std::unexpected(bad_request("this request must not have a body"));
@@ -276,11 +274,10 @@ Parsed parse(const Route& route, const io::HttpRequest& request) {
     if (auto error = check_content(request)) return std::unexpected(*std::move(error));
   }
   if ((route.rules.with_session & method) == 0) {
-    const auto session = session_write_of(request);
-    if (!session) return std::unexpected(session.error());
-    if (*session) return std::unexpected(bad_request("Anchor-Session is for writes of keys"));
+    const auto session = TRY(session_write_of(request));
+    if (session) return std::unexpected(bad_request("Anchor-Session is for writes of keys"));
   }
-  return route.parse(request, *target);
+  return route.parse(request, target);
 }
 
 }  // namespace

@@ -101,14 +101,12 @@ Result<io::OpenedLogStore> store_source(const Options& options, const io::DataDi
   if (data->keys.origin()) data->keys.skip_ids(io::kRecoveryGap);
   kv::Settings settings = settings_for(options, data->keys);
   settings.feature_level = std::min(settings.feature_level, highest_level);
-  auto store = data->keys.to_store(settings);
-  if (!store) return std::unexpected(store.error());
-  if (auto marked = store_mark(directory, data->holdings, plan); !marked)
-    return std::unexpected(marked.error());
+  auto store = TRY(data->keys.to_store(settings));
+  TRY(store_mark(directory, data->holdings, plan));
   // The directory is opened again, and the keys must not be in memory twice.
   data.reset();
   return io::create_first_member(directory, plan.cluster_id, plan.members,
-                                 plan.find(plan.source)->id, *std::move(store));
+                                 plan.find(plan.source)->id, std::move(store));
 }
 
 Result<void> keep_etcd_out(const Options& options, const io::DataDirectory& directory) {

@@ -40,11 +40,10 @@ Result<io::OpenedLogStore> recover_in_place(const Options& options,
     return written ? io::replace_file(path, io::kForcedFile, {}) : written;
   });
   if (!kept) return std::unexpected(kept.error());
-  auto opened = io::LogStore::open(directory, {.expected_id = self.id});
-  if (!opened) return std::unexpected(opened.error());
-  if (!*opened) return failure("the recovered files have vanished from " + directory.path());
+  auto opened = TRY(io::LogStore::open(directory, {.expected_id = self.id}));
+  if (!opened) return failure("the recovered files have vanished from " + directory.path());
   old_files = *kept;
-  return **std::move(opened);
+  return *std::move(opened);
 }
 
 }  // namespace

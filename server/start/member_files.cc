@@ -113,9 +113,7 @@ Result<io::OpenedLogStore> store_founder(const io::DataDirectory& directory, con
                                      std::span(entries).first(proposal.feature_level > 1 ? 2 : 1),
                                      {proposal.feature_level, raft::Index()});
   if (!opened) return opened;
-  if (auto removed = directory.remove_file(io::kFoundingFile); !removed) {
-    return std::unexpected(removed.error());
-  }
+  TRY(directory.remove_file(io::kFoundingFile));
   return opened;
 }
 
@@ -125,9 +123,7 @@ Result<io::OpenedLogStore> store_joiner(const io::DataDirectory& directory, cons
       {.cluster_id = joined.cluster_id, .self = joined.self, .boot = {}, .hard_state = {}},
       *joined.configuration, {kv::kLowestLevel, joined.access_index});
   if (!opened) return opened;
-  if (auto removed = directory.remove_file(io::kJoiningFile); !removed) {
-    return std::unexpected(removed.error());
-  }
+  TRY(directory.remove_file(io::kJoiningFile));
   return opened;
 }
 

@@ -64,9 +64,8 @@ class Starter {
       const bool is_last = !std::holds_alternative<start::PlanAgain>(plan.next);
       // Joining stores the id for good, so an id that the certificate contradicts must fail before.
       if (is_last) {
-        auto certificates = admit_plan(plan, options_);
-        if (!certificates) return std::unexpected(certificates.error());
-        certificates_.emplace(*std::move(certificates));
+        auto certificates = TRY(admit_plan(plan, options_));
+        certificates_.emplace(std::move(certificates));
       }
       if (!plan.steps.empty()) io::make_room_for_start(directory_.path());
       for (const start::Step step : plan.steps) {
@@ -99,7 +98,7 @@ class Starter {
       case kCountStart:
         return count_start();
       case kForgetRequests:
-        if (auto removed = directory_.remove_file(io::kFoundingFile); !removed) return removed;
+        TRY(directory_.remove_file(io::kFoundingFile));
         return directory_.remove_file(io::kJoiningFile);
       case kStoreJoinToken:
         return store_join_token(directory_, plan);
@@ -122,11 +121,10 @@ class Starter {
   Result<void> mend() {
     const auto damaged = std::get<start::DamagedMember>(reading_.contents.member);
     const Error& cause = damaged.cause;
-    auto opened = std::exchange(reading_.damaged, nullptr)->finish(directory_);
-    if (!opened) return std::unexpected(opened.error());
-    if (cause.kind != Error::Kind::kTornCommit) opened->mended = storage::cause_of(cause);
-    reading_.contents.member = start::summary_of(opened->recovered);
-    member_ = ResumeMember{*std::move(opened)};
+    auto opened = TRY(std::exchange(reading_.damaged, nullptr)->finish(directory_));
+    if (cause.kind != Error::Kind::kTornCommit) opened.mended = storage::cause_of(cause);
+    reading_.contents.member = start::summary_of(opened.recovered);
+    member_ = ResumeMember{std::move(opened)};
     const auto& doubt = std::get<repair::Mended>(*damaged.outcome).doubt;
     member_->has_dropped_commit = doubt && damaged.members && damaged.members->voters.size() == 1;
     return {};
@@ -135,10 +133,9 @@ class Starter {
   Result<void> count_start() {
     // The mends were written together with the count.
     if (member_) return {};
-    if (Result<void> written = rewrite_meta_pages(); !written) return written;
-    auto opened = io::LogStore::count_start(directory_, *std::move(reading_.member));
-    if (!opened) return std::unexpected(opened.error());
-    member_ = ResumeMember{*std::move(opened)};
+    TRY(rewrite_meta_pages());
+    auto opened = TRY(io::LogStore::count_start(directory_, *std::move(reading_.member)));
+    member_ = ResumeMember{std::move(opened)};
     return {};
   }
 

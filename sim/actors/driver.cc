@@ -20,8 +20,7 @@ Driver::Driver(const Setup& setup) : world_(setup) {
 
 Result<RequestId> Driver::ask(const Request& request, Answer answer) {
   const RequestId id = world_.desk().next_id();
-  if (const auto performed = world_.perform(request); !performed)
-    return std::unexpected(performed.error());
+  TRY(world_.perform(request));
   answers_.emplace_hint(answers_.end(), id, std::move(answer));
   return id;
 }

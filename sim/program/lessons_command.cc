@@ -68,8 +68,7 @@ Exit lessons_command(const Arguments& arguments) {
     if (!written) return std::unexpected(written.error());
   }
   const std::string index = directory / "index.html";
-  if (const auto written = write_output(index, assemble_lessons_index()); !written)
-    return std::unexpected(written.error());
+  TRY(write_output(index, assemble_lessons_index()));
   std::cout << "wrote " << lessons().size() << " lessons; open " << harmless(index)
             << " in a browser\n";
   return ExitCode::kHeld;

@@ -67,9 +67,7 @@ Result<Trace> read_trace(const std::string& path) {
 
 // Reads the file into `trace`, and returns the options for its replay.
 Result<ReplayOptions> prepare_replay(const Arguments& arguments, Trace& trace) {
-  auto read = read_trace(arguments.file);
-  if (!read) return std::unexpected(read.error());
-  trace = *std::move(read);
+  trace = TRY(read_trace(arguments.file));
   trace.setup.seed = arguments.seed.value_or(trace.setup.seed);
   ReplayOptions options{.last_line = parse_number(arguments.until),
                         .skipped = line_printer(arguments, "skipped", "more lines are skipped"),
@@ -92,9 +90,8 @@ Result<std::function<SimulationResult(const Observe&)>> runner_of(
     trace.setup.seed = options->seed;
     return [options = *options](const Observe& observe) { return simulate(options, observe); };
   }
-  auto prepared = prepare_replay(arguments, trace);
-  if (!prepared) return std::unexpected(prepared.error());
-  ReplayOptions& options = *prepared;
+  auto prepared = TRY(prepare_replay(arguments, trace));
+  ReplayOptions& options = prepared;
   if (chronicler != nullptr) chronicler->read_along(trace, options);
   return [options, &trace](const Observe& observe) mutable {
     options.observe = observe;
@@ -123,10 +120,9 @@ struct Chronicle {
 Result<Chronicle> chronicle_of(const Arguments& arguments) {
   Trace trace;
   Chronicler chronicler;
-  const auto run = runner_of(arguments, trace, &chronicler);
-  if (!run) return std::unexpected(run.error());
+  const auto run = TRY(runner_of(arguments, trace, &chronicler));
   const SimulationResult result =
-      run_contained([&](Driver& driver) { chronicler.observe(driver); }, *run);
+      run_contained([&](Driver& driver) { chronicler.observe(driver); }, run);
   Chronicle chronicle{chronicler.finish(Instant(result.simulated)), result.violation};
   chronicle.journal.excuse = result.excuse;
   return chronicle;
@@ -138,9 +134,8 @@ std::ostream& beside_output(const Arguments& arguments) {
 }
 
 Exit replay_with_seeds(const Arguments& arguments, const Trace& trace) {
-  const auto seeds = parse_seeds(arguments.seeds);
-  if (!seeds) return std::unexpected(seeds.error());
-  const SeedsResult result = replay_seeds(trace, arguments.file, *seeds);
+  const auto seeds = TRY(parse_seeds(arguments.seeds));
+  const SeedsResult result = replay_seeds(trace, arguments.file, seeds);
   std::cerr << result.notes;
   std::cout << result.summary;
   return result.code;
@@ -149,10 +144,9 @@ Exit replay_with_seeds(const Arguments& arguments, const Trace& trace) {
 }  // namespace
 
 Exit run_command(const Arguments& arguments) {
-  const auto options = simulation_options(arguments, kRunTime);
-  if (!options) return std::unexpected(options.error());
+  const auto options = TRY(simulation_options(arguments, kRunTime));
   const bool records = !arguments.output.empty();
-  if (records && options->time > Syntax::kLongest / 2)
+  if (records && options.time > Syntax::kLongest / 2)
     return failure("--trace takes runs of at most 30m");
   Recorder recorder;
   Narrator narrator(print_error);
@@ -161,12 +155,12 @@ Exit run_command(const Arguments& arguments) {
         if (records) recorder.observe(driver);
         if (arguments.verbose) narrator.observe(driver);
       },
-      [&](const Observe& observe) { return simulate(*options, observe); });
+      [&](const Observe& observe) { return simulate(options, observe); });
   std::ostream& out = beside_output(arguments);
   const ExitCode code =
-      print_result(result, options->seed, arguments.time.empty() ? kRunTime : arguments.time, out);
+      print_result(result, options.seed, arguments.time.empty() ? kRunTime : arguments.time, out);
   if (!result.violation && result.excuse.empty()) std::cerr << survival_text(result);
-  if (result.violation) out << "replay: " << replay_line(*options, options->seed) << '\n';
+  if (result.violation) out << "replay: " << replay_line(options, options.seed) << '\n';
   if (!records) return code;
   const auto written = write_output(arguments.output, trace_text(recorder.finish(result)));
   return written ? Exit(code) : std::unexpected(written.error());
@@ -174,18 +168,17 @@ Exit run_command(const Arguments& arguments) {
 
 Exit replay_command(const Arguments& arguments) {
   Trace trace;
-  auto options = prepare_replay(arguments, trace);
-  if (!options) return std::unexpected(options.error());
+  auto options = TRY(prepare_replay(arguments, trace));
   if (!arguments.seeds.empty()) return replay_with_seeds(arguments, trace);
   Narrator narrator(print_error);
-  if (arguments.verbose) options->begins = [&](const TraceLine& line) { narrator.begins(line); };
+  if (arguments.verbose) options.begins = [&](const TraceLine& line) { narrator.begins(line); };
   SimulationResult result = run_contained(
       [&](Driver& driver) {
         if (arguments.verbose) narrator.observe(driver);
       },
       [&](const Observe& observe) {
-        options->observe = observe;
-        return replay(trace, *options);
+        options.observe = observe;
+        return replay(trace, options);
       });
   if (arguments.until.empty()) judge_expected_violation(trace, result);
   return print_result(result, trace.setup.seed, seconds_word(Instant(result.simulated), 3),
@@ -194,13 +187,11 @@ Exit replay_command(const Arguments& arguments) {
 
 Exit shrink_command(const Arguments& arguments) {
   using Clock = std::chrono::steady_clock;
-  const auto budget =
-      parse_positive_duration("--budget", arguments.budget.empty() ? "100s" : arguments.budget);
-  if (!budget) return std::unexpected(budget.error());
-  const auto trace = read_trace(arguments.file);
-  if (!trace) return std::unexpected(trace.error());
+  const auto budget = TRY(
+      parse_positive_duration("--budget", arguments.budget.empty() ? "100s" : arguments.budget));
+  const auto trace = TRY(read_trace(arguments.file));
   const auto began = Clock::now();
-  const auto first = failure_in_child(*trace, Syntax::kLongest);
+  const auto first = failure_in_child(trace, Syntax::kLongest);
   if (!first)
     return failure(arguments.file + ": all invariants hold, so there is nothing to shrink");
   if (first->cause == "expectation")
@@ -208,12 +199,11 @@ Exit shrink_command(const Arguments& arguments) {
                    ": only an expect line fails, and it would also fail without any step");
   // A place that cannot be written must not cost the work.
   if (arguments.output != "-" && ::access(arguments.output.c_str(), F_OK) != 0) {
-    if (const auto written = write_output(arguments.output, trace_text(*trace)); !written)
-      return std::unexpected(written.error());
+    TRY(write_output(arguments.output, trace_text(trace)));
   }
   const auto longest = std::chrono::duration_cast<Duration>(2 * (Clock::now() - began)) + 1s;
   const bool terminal = ::isatty(STDERR_FILENO) == 1;
-  std::size_t lines = trace->line_count();
+  std::size_t lines = trace.line_count();
   const auto test = [&](const Trace& candidate) {
     auto found = failure_in_child(candidate, longest);
     if (found && found->cause == first->cause) lines = candidate.line_count();
@@ -222,21 +212,19 @@ Exit shrink_command(const Arguments& arguments) {
                 << std::flush;
     return found;
   };
-  Trace shrunk = shrink(*trace, *first, {test, [&] { return Clock::now() < began + *budget; }});
-  shrunk.recorded = trace->recorded;
+  Trace shrunk = shrink(trace, *first, {test, [&] { return Clock::now() < began + budget; }});
+  shrunk.recorded = trace.recorded;
   if (terminal) std::cerr << "\r\033[K";
-  if (const auto written = write_output(arguments.output, trace_text(shrunk)); !written)
-    return std::unexpected(written.error());
-  beside_output(arguments) << "events " << trace->lines.size() << " -> " << shrunk.lines.size()
+  TRY(write_output(arguments.output, trace_text(shrunk)));
+  beside_output(arguments) << "events " << trace.lines.size() << " -> " << shrunk.lines.size()
                            << " invariant=" << first->cause.substr(0, first->cause.find(' '))
                            << " lines=" << shrunk.line_count() << '\n';
   return ExitCode::kHeld;
 }
 
 Exit explain_command(const Arguments& arguments) {
-  const auto run = chronicle_of(arguments);
-  if (!run) return std::unexpected(run.error());
-  std::cout << explanation_text(explain(run->journal, run->violation));
+  const auto run = TRY(chronicle_of(arguments));
+  std::cout << explanation_text(explain(run.journal, run.violation));
   return ExitCode::kHeld;
 }
 
@@ -244,16 +232,13 @@ Exit report_command(const Arguments& arguments) {
   std::error_code error;
   if (std::filesystem::equivalent(arguments.file, arguments.output, error))
     return failure("-o names the trace itself; choose another file, such as report.html");
-  const auto run = chronicle_of(arguments);
-  if (!run) return std::unexpected(run.error());
+  const auto run = TRY(chronicle_of(arguments));
   std::string source = std::filesystem::path(arguments.file).filename().string();
   if (arguments.seed)
     source += (source.empty() ? "seed " : ", seed ") + std::to_string(*arguments.seed);
-  const auto written =
-      write_output(arguments.output, report_page(run->journal, run->violation, source));
-  if (!written) return std::unexpected(written.error());
+  TRY(write_output(arguments.output, report_page(run.journal, run.violation, source)));
   beside_output(arguments) << arguments.output << ": "
-                           << explain(run->journal, run->violation).headline << '\n';
+                           << explain(run.journal, run.violation).headline << '\n';
   return ExitCode::kHeld;
 }
 

@@ -23,9 +23,8 @@ Result<SimulationOptions> simulation_options(const Arguments& arguments, const c
     return failure("unknown profile '" + arguments.profile +
                    "'; 'anchor-sim profiles' lists the profiles");
   const auto time =
-      parse_positive_duration("--time", arguments.time.empty() ? usual_time : arguments.time);
-  if (!time) return std::unexpected(time.error());
-  return SimulationOptions{arguments.seed.value_or(0), arguments.nodes, *time, profile};
+      TRY(parse_positive_duration("--time", arguments.time.empty() ? usual_time : arguments.time));
+  return SimulationOptions{arguments.seed.value_or(0), arguments.nodes, time, profile};
 }
 
 Result<void> write_output(const std::string& path, const std::string& text) {

@@ -81,22 +81,18 @@ void print_text(const OrderedJson& result) {
 }  // namespace
 
 Exit swarm_command(const Arguments& arguments) {
-  const auto simulation = simulation_options(arguments, "20s");
-  if (!simulation) return std::unexpected(simulation.error());
+  const auto simulation = TRY(simulation_options(arguments, "20s"));
   SwarmOptions options{
-      .simulation = *simulation, .jobs = arguments.jobs, .keep_going = arguments.keep_going};
+      .simulation = simulation, .jobs = arguments.jobs, .keep_going = arguments.keep_going};
   if (arguments.seeds.empty() == arguments.budget.empty()) {
     return failure("swarm needs either --seeds FIRST..LAST or --budget DURATION");
   }
   if (!arguments.seeds.empty()) {
-    const auto seeds = parse_seeds(arguments.seeds);
-    if (!seeds) return std::unexpected(seeds.error());
-    options.first_seed = seeds->first;
-    options.last_seed = seeds->last;
+    const auto seeds = TRY(parse_seeds(arguments.seeds));
+    options.first_seed = seeds.first;
+    options.last_seed = seeds.last;
   } else {
-    const auto budget = parse_positive_duration("--budget", arguments.budget);
-    if (!budget) return std::unexpected(budget.error());
-    options.budget = *budget;
+    options.budget = TRY(parse_positive_duration("--budget", arguments.budget));
     if (arguments.profile == "default") {
       options.shares = {{find_profile("brief"), 10},
                         {find_profile("default"), 6},
@@ -115,7 +111,7 @@ Exit swarm_command(const Arguments& arguments) {
   }
   const SwarmResult result = run_swarm(options);
   if (terminal) std::cerr << "\r\033[K";
-  const OrderedJson json = swarm_json(result, *simulation);
+  const OrderedJson json = swarm_json(result, simulation);
   if (arguments.format == "json") {
     std::cout << json.dump() << '\n';
   } else {

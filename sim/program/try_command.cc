@@ -70,9 +70,8 @@ Result<std::vector<LineOption>> line_options_of(const TryArguments& arguments) {
 
 // Returns when the fault ends by itself, or else when it begins.
 Result<Instant> end_of_fault(const TraceLine& line, const Setup& setup) {
-  const auto phrase = read_step(line.words, setup.nodes + setup.spares);
-  if (!phrase) return std::unexpected(phrase.error());
-  const auto* action = std::get_if<Action>(&phrase->step.what);
+  const auto phrase = TRY(read_step(line.words, setup.nodes + setup.spares));
+  const auto* action = std::get_if<Action>(&phrase.step.what);
   if (action == nullptr || !line.at)
     return failure("expected a setting, or a fault or request after its time, such as '3s heal'");
   return *line.at + length_of(*action).value_or(0s);
@@ -142,22 +141,20 @@ bool fits_into_memory(const WhatIf& question) {
 }
 
 Result<WhatIf> question_of(const TryArguments& arguments, const std::vector<LineOption>& options) {
-  const auto setup = setup_of(arguments);
-  if (!setup) return std::unexpected(setup.error());
-  const auto load = load_of(arguments);
-  if (!load) return std::unexpected(load.error());
-  WhatIf question{.faults = {*setup}, .load = *load};
+  const auto setup = TRY(setup_of(arguments));
+  const auto load = TRY(load_of(arguments));
+  WhatIf question{.faults = {setup}, .load = load};
   Trace& faults = question.faults;
-  if (load->data_bytes != 0) {
-    faults.setup.snapshot_bytes = load->data_bytes;
+  if (load.data_bytes != 0) {
+    faults.setup.snapshot_bytes = load.data_bytes;
     faults.setup.raft.trailing_bytes = 0;
   }
   for (std::size_t i = 0; i < options.size(); ++i) {
     if (const auto added = add_line(faults, options[i].line, i); !added)
       return failure(options[i].shown + ": " + added.error().message);
   }
-  if (const auto valid = check_setup(faults.setup); !valid) return std::unexpected(valid.error());
-  if (faults.setup.seed != setup->seed) return failure("--line: choose the seeds with --seeds");
+  TRY(check_setup(faults.setup));
+  if (faults.setup.seed != setup.seed) return failure("--line: choose the seeds with --seeds");
   std::ranges::stable_sort(faults.lines, {}, &TraceLine::at);
   Instant over(faults.lines.empty() || *faults.lines.back().at == Instant() ? 5s : 0s);
   for (const TraceLine& line : faults.lines) {
@@ -311,22 +308,18 @@ Series try_seeds(const WhatIf& question, SeedRange seeds, LineTally& tally) {
 }  // namespace
 
 Exit try_command(const TryArguments& arguments) {
-  const auto seeds = parse_seeds(arguments.seeds);
-  if (!seeds) return std::unexpected(seeds.error());
-  if (seeds->last - seeds->first >= 100'000) return failure("--seeds: at most 100,000 seeds");
-  const auto options = line_options_of(arguments);
-  if (!options) return std::unexpected(options.error());
-  const auto question = question_of(arguments, *options);
-  if (!question) return std::unexpected(question.error());
-  if (!fits_into_memory(*question))
+  const auto seeds = TRY(parse_seeds(arguments.seeds));
+  if (seeds.last - seeds.first >= 100'000) return failure("--seeds: at most 100,000 seeds");
+  const auto options = TRY(line_options_of(arguments));
+  const auto question = TRY(question_of(arguments, options));
+  if (!fits_into_memory(question))
     return failure("the clients would write over 512MiB; lower --rate, --value-size or --time");
   LineTally tally;
-  const auto [trials, left_out, seed, violation, excuse] = try_seeds(*question, *seeds, tally);
+  const auto [trials, left_out, seed, violation, excuse] = try_seeds(question, seeds, tally);
   std::cerr << tally.text(
-      [&](std::size_t line) { return "anchor-sim: " + options->at(line).shown; });
+      [&](std::size_t line) { return "anchor-sim: " + options.at(line).shown; });
   if (!arguments.trace.empty()) {
-    if (const auto written = write_trace_of(*question, seed, arguments.trace); !written)
-      return std::unexpected(written.error());
+    TRY(write_trace_of(question, seed, arguments.trace));
   }
   if (violation) {
     std::cout << "violated seed=" << seed << " invariant=" << violation->invariant
@@ -346,7 +339,7 @@ Exit try_command(const TryArguments& arguments) {
     return failure(
         "no write was ever acknowledged: the links or disks are too slow for a request's 4s, or "
         "--time is too short");
-  print_rows(rows_of(trials, *question), arguments.format);
+  print_rows(rows_of(trials, question), arguments.format);
   if (left_out > 0)
     std::cerr << "anchor-sim: " << left_out << " seeds with a skipped fault are left out\n";
   return ExitCode::kHeld;

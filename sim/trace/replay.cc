@@ -170,12 +170,11 @@ class Replayer {
   }
 
   Result<void> ask(const Request& request, const std::string& name) {
-    const auto id = driver_.ask(request, next_answer());
-    if (!id) return std::unexpected(id.error());
-    last_request_ = *id;
+    const auto id = TRY(driver_.ask(request, next_answer()));
+    last_request_ = id;
     if (names_.number_of(Names::Subject::kRequest, name))
       note(*line_, "an earlier request has this name, and keeps it for what this answer lacks");
-    if (!name.empty()) names_.give(name, *id);
+    if (!name.empty()) names_.give(name, id);
     if (!line_->at)
       driver_.run_until(in(2 * (world_.desk().last_deadline() - driver_.now())),
                         [&] { return answer_->has_value(); });
@@ -183,18 +182,17 @@ class Replayer {
   }
 
   Result<void> elect(Server server) {
-    const auto number = world_.number_of(server);
-    if (!number) return std::unexpected(number.error());
+    const auto number = TRY(world_.number_of(server));
     if (const auto leader = world_.leader(); leader && server.number == Server::kLeader)
       note(*line_, "there is no election: " + id_of(*leader).name() + " already leads");
-    const Servers others{((1U << driver_.size()) - 1) & ~Servers::of(*number).bits};
+    const Servers others{((1U << driver_.size()) - 1) & ~Servers::of(number).bits};
     if (others != Servers()) {
       driver_.perform(Intercept{.kind = MessageKind::kPreVoteRequest,
                                 .from = others,
                                 .until_elected = true,
                                 .lasts = patience()});
     }
-    expect({.kind = Expect::Kind::kLeads, .server = {*number}, .within = patience()});
+    expect({.kind = Expect::Kind::kLeads, .server = {number}, .within = patience()});
     return {};
   }
 

@@ -101,7 +101,7 @@ Result<std::vector<TraceLine>> without_synonyms(TraceLine line, std::size_t foun
     line.words[0] = synonym->verb;
     line.words.insert(line.words.begin() + 2, rest.begin(), rest.end());
   }
-  if (const auto moved = move_times(line); !moved) return std::unexpected(moved.error());
+  TRY(move_times(line));
   if (!on_processes()) return std::vector{std::move(line)};
   const Words servers = listed_servers(line.words[1], founders);
   if (servers.size() > kMostServers) return failure("the list has too many servers");

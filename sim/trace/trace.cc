@@ -25,13 +25,12 @@ class StepReader {
   Result<void> take(const TraceLine& line) {
     if (line.at && *line.at < last_)
       return failure("the time is before that of an earlier line, " + time_word(last_ - Instant()));
-    const auto phrase = read_step(line.words, servers_);
-    if (!phrase) return std::unexpected(phrase.error());
-    for (const std::string& name : phrase->used_names) {
+    const auto phrase = TRY(read_step(line.words, servers_));
+    for (const std::string& name : phrase.used_names) {
       if (!names_.contains(name))
         return failure("no earlier request is named " + harmless(in_quotes(name)));
     }
-    if (!phrase->step.name.empty()) names_.insert(phrase->step.name);
+    if (!phrase.step.name.empty()) names_.insert(phrase.step.name);
     last_ = line.at.value_or(last_);
     return {};
   }
@@ -52,18 +51,17 @@ class TraceParser {
       return failure("this is not text in UTF-8; save a trace in that encoding");
     std::string note;
     std::string_view comment;
-    auto words = split_words(text, &note, &comment);
-    if (!words) return std::unexpected(words.error());
+    auto words = TRY(split_words(text, &note, &comment));
     story_.take_comment(comment);
-    if (words->empty()) return {};
+    if (words.empty()) return {};
     if (!std::exchange(begun_, true)) {
       story_.end_head_line();
-      if (words->back() == "1") format_one_.emplace(trace_.setup);
-      return check_version(*words);
+      if (words.back() == "1") format_one_.emplace(trace_.setup);
+      return check_version(words);
     }
-    if (format_one_ && !steps_) FormatOne::translate_settings(*words);
-    if (words->empty()) return {};
-    TraceLine line{.words = *std::move(words), .number = number};
+    if (format_one_ && !steps_) FormatOne::translate_settings(words);
+    if (words.empty()) return {};
+    TraceLine line{.words = std::move(words), .number = number};
     if (!note.empty()) trace_.notes.push_back({line, note});
     const bool of_head =
         is_setting(line.verb()) || SettingSynonyms::has(line.verb()) || is_recorded_mark(line);
@@ -84,7 +82,7 @@ class TraceParser {
   Result<Trace> finish() {
     if (!begun_) return failure("1: " + check_version({}).error().message);
     end_head();
-    if (const auto valid = check_head(); !valid) return std::unexpected(valid.error());
+    TRY(check_head());
     const Background& background = trace_.setup.background;
     if (background.straggler_ppm == 0) note_if_set("longest-straggler", "stragglers");
     if (!background.bandwidth.limited()) note_if_set("packet-loss", "bandwidth");
@@ -145,10 +143,9 @@ class TraceParser {
     }
     end_head();
     if (format_one_) format_one_->translate_step(written.words);
-    auto lines = without_synonyms(std::move(written), trace_.setup.nodes);
-    if (!lines) return std::unexpected(lines.error());
-    for (TraceLine& line : *lines) {
-      if (auto valid = steps_->take(line); !valid) return valid;
+    auto lines = TRY(without_synonyms(std::move(written), trace_.setup.nodes));
+    for (TraceLine& line : lines) {
+      TRY(steps_->take(line));
       if (line.verb() == "damage") trace_.setup.damaged_states = true;
       if (line.verb() == "jump-clock") trace_.setup.clock_jumps = true;
       trace_.lines.push_back(std::move(line));

@@ -30,36 +30,34 @@ Result<void> VirtualFiles::begin() {
 }
 
 Result<VirtualFiles::FileRef> VirtualFiles::find(std::string_view name) {
-  if (const Result<void> begun = begin(); !begun) return std::unexpected(begun.error());
+  TRY(begin());
   const auto found = names_.find(name);
   if (found == names_.end()) return failure("virtual file not found: " + std::string(name));
   return found->second;
 }
 
 Result<std::vector<std::string>> VirtualFiles::list() {
-  if (const Result<void> begun = begin(); !begun) return std::unexpected(begun.error());
+  TRY(begin());
   std::vector<std::string> names;
   for (const auto& [name, file] : names_) names.push_back(name);
   return names;
 }
 
 Result<std::uint64_t> VirtualFiles::size_bytes(std::string_view name) {
-  const Result<FileRef> file = find(name);
-  if (!file) return std::unexpected(file.error());
-  return (*file)->contents.size();
+  const FileRef file = TRY(find(name));
+  return file->contents.size();
 }
 
 Result<Bytes> VirtualFiles::read(std::string_view name, std::uint64_t offset,
                                  std::size_t max_bytes) {
-  const Result<FileRef> file = find(name);
-  if (!file) return std::unexpected(file.error());
-  const std::string_view contents = (*file)->contents;
+  const FileRef file = TRY(find(name));
+  const std::string_view contents = file->contents;
   return Bytes::copy_of(
       contents.substr(std::min<std::uint64_t>(offset, contents.size()), max_bytes));
 }
 
 Result<void> VirtualFiles::create(std::string_view name) {
-  if (Result<void> begun = begin(); !begun) return begun;
+  TRY(begin());
   const auto found = names_.find(name);
   if (found != names_.end()) {
     found->second->contents.clear();
@@ -70,26 +68,23 @@ Result<void> VirtualFiles::create(std::string_view name) {
 }
 
 Result<void> VirtualFiles::append(std::string_view name, ByteView bytes) {
-  const Result<FileRef> file = find(name);
-  if (!file) return std::unexpected(file.error());
-  (*file)->contents += as_text(bytes);
+  const FileRef file = TRY(find(name));
+  file->contents += as_text(bytes);
   return {};
 }
 
 Result<void> VirtualFiles::sync(std::string_view name) {
-  const Result<FileRef> file = find(name);
-  if (!file) return std::unexpected(file.error());
-  const std::uint64_t bytes = (*file)->contents.size();
-  effort_.bytes += bytes - std::min<std::uint64_t>(bytes, (*file)->synced.size());
+  const FileRef file = TRY(find(name));
+  const std::uint64_t bytes = file->contents.size();
+  effort_.bytes += bytes - std::min<std::uint64_t>(bytes, file->synced.size());
   ++effort_.syncs;
-  (*file)->synced = (*file)->contents;
+  file->synced = file->contents;
   return {};
 }
 
 Result<void> VirtualFiles::rename(std::string_view from, std::string_view to) {
-  const Result<FileRef> file = find(from);
-  if (!file) return std::unexpected(file.error());
-  change({.removed = std::string(from), .added = std::string(to), .file = *file});
+  const FileRef file = TRY(find(from));
+  change({.removed = std::string(from), .added = std::string(to), .file = file});
   return {};
 }
 
@@ -101,7 +96,7 @@ Result<void> VirtualFiles::remove(std::string_view name) {
 }
 
 Result<void> VirtualFiles::sync_directory() {
-  if (Result<void> begun = begin(); !begun) return begun;
+  TRY(begin());
   ++effort_.syncs;
   synced_names_ = names_;
   unsynced_changes_.clear();

@@ -21,7 +21,7 @@ void World::start() {
 
 Result<void> World::perform(const Action& action) {
   Action resolved = action;
-  if (auto found = resolve(resolved); !found) return found;
+  TRY(resolve(resolved));
   std::string obstacle = Obstacles(state_, transport_, desk_, copies_).to(resolved);
   if (const auto* call = std::get_if<EtcdCall>(&resolved)) obstacle = etcd_.obstacle_to(*call);
   if (!obstacle.empty()) return failure(std::move(obstacle));
@@ -57,9 +57,7 @@ Action World::resolved(Action action) const {
 }
 
 Result<void> World::resolve(Server& server) const {
-  const auto number = number_of(server);
-  if (!number) return std::unexpected(number.error());
-  server.number = *number;
+  server.number = TRY(number_of(server));
   return {};
 }
 
@@ -67,7 +65,7 @@ Result<void> World::resolve(Servers& first, Servers& second) const {
   for (Servers* set : {&first, &second}) {
     for (Server role : {Server{Server::kLeader}, Server{Server::kFollower}}) {
       if (!set->has(role.number)) continue;
-      if (auto found = resolve(role); !found) return found;
+      TRY(resolve(role));
       set->add(role.number);
     }
   }
@@ -83,8 +81,8 @@ Result<void> World::resolve(Action& action) const {
     return resolve(intercept->from, intercept->to);
   if (auto* calm = std::get_if<Calm>(&action)) return resolve(calm->servers, calm->servers);
   if (auto* reset = std::get_if<Reset>(&action)) {
-    if (auto found = resolve(reset->from); !found) return found;
-    if (auto found = resolve(reset->to); !found) return found;
+    TRY(resolve(reset->from));
+    TRY(resolve(reset->to));
     if (reset->from.number == reset->to.number)
       return failure("a server has no connection to itself");
   }

@@ -219,9 +219,7 @@ Result<Compare> read_compare(proto::Compare::Reader from, const Bytes& buffer) {
     return failure("this version does not support this kind of comparison");
   }
   if (from.hasRange()) {
-    auto range = read_range(from.getRange());
-    if (!range) return std::unexpected(range.error());
-    compare.range = *std::move(range);
+    compare.range = TRY(read_range(from.getRange()));
   }
   switch (from.which()) {
     case proto::Compare::NUMBER:
@@ -257,10 +255,9 @@ Result<Operation> read_operation(proto::Operation::Reader from, TransactionInput
   switch (from.which()) {
     case proto::Operation::PUT: {
       const auto put = from.getPut();
-      auto value = read_value(put.getValue(), put.getCompressed(), input.buffer);
-      if (!value) return std::unexpected(value.error());
+      auto value = TRY(read_value(put.getValue(), put.getCompressed(), input.buffer));
       return PutOperation{.key = as_string(put.getKey()),
-                          .value = *std::move(value),
+                          .value = std::move(value),
                           .want_previous = put.getWantPrevious(),
                           .lease = LeaseId(put.getLease()),
                           .keeps_value = put.getKeepsValue(),
@@ -269,28 +266,24 @@ Result<Operation> read_operation(proto::Operation::Reader from, TransactionInput
     }
     case proto::Operation::DELETE: {
       const auto erase = from.getDelete();
-      auto range = read_range(erase.getRange());
-      if (!range) return std::unexpected(range.error());
-      return DeleteOperation{*std::move(range), erase.getWantPrevious()};
+      auto range = TRY(read_range(erase.getRange()));
+      return DeleteOperation{std::move(range), erase.getWantPrevious()};
     }
     case proto::Operation::GET: {
       const auto get = from.getGet();
-      auto range = read_range(get.getRange());
-      if (!range) return std::unexpected(range.error());
-      return GetOperation{.range = *std::move(range),
+      auto range = TRY(read_range(get.getRange()));
+      return GetOperation{.range = std::move(range),
                           .limit = get.getLimit(),
                           .keys_only = get.getKeysOnly(),
                           .reverse = get.getReverse()};
     }
     case proto::Operation::VIEW: {
-      auto range = read_range(from.getView().getRange());
-      if (!range) return std::unexpected(range.error());
-      return ViewOperation{*std::move(range), Revision(from.getView().getRevision())};
+      auto range = TRY(read_range(from.getView().getRange()));
+      return ViewOperation{std::move(range), Revision(from.getView().getRevision())};
     }
     case proto::Operation::NESTED: {
-      auto nested = read_next_transaction(input);
-      if (!nested) return std::unexpected(nested.error());
-      return *std::move(nested);
+      auto nested = TRY(read_next_transaction(input));
+      return nested;
     }
   }
   return failure("this version does not support this kind of operation");
@@ -301,9 +294,8 @@ template <typename List, typename Out, typename Read>
 Result<void> read_list(const List& from, std::vector<Out>& to, Read read) {
   to.reserve(from.size());
   for (const auto& each : from) {
-    auto element = read(each);
-    if (!element) return std::unexpected(element.error());
-    to.push_back(*std::move(element));
+    auto element = TRY(read(each));
+    to.push_back(std::move(element));
   }
   return {};
 }
@@ -327,10 +319,9 @@ Result<CommandBody> read_any_transaction(proto::Command::Reader from, const Byte
   const bool extended = from.isExtendedTransaction();
   if (extended) input.list = from.getExtendedTransaction().getTransactions();
   auto read =
-      extended ? read_next_transaction(input) : read_transaction(from.getTransaction(), input);
-  if (!read) return std::unexpected(read.error());
-  if (is_extended(*read) != extended) return failure("a transaction is in the wrong form");
-  return *std::move(read);
+      TRY(extended ? read_next_transaction(input) : read_transaction(from.getTransaction(), input));
+  if (is_extended(read) != extended) return failure("a transaction is in the wrong form");
+  return read;
 }
 
 Result<CommandBody> read_lease_with_id(proto::LeaseWithId::Reader from) {
@@ -352,13 +343,11 @@ ExpireSessions read_expire_sessions(capnp::List<proto::IdleSession>::Reader from
 }
 
 Result<CommandBody> read_put(proto::Command::Put::Reader put, const Bytes& buffer) {
-  auto condition = read_condition(put.getCondition());
-  if (!condition) return std::unexpected(condition.error());
-  auto value = read_value(put.getValue(), put.getCompressed(), buffer);
-  if (!value) return std::unexpected(value.error());
+  auto condition = TRY(read_condition(put.getCondition()));
+  auto value = TRY(read_value(put.getValue(), put.getCompressed(), buffer));
   return Put{.key = as_string(put.getKey()),
-             .value = *std::move(value),
-             .condition = *condition,
+             .value = std::move(value),
+             .condition = condition,
              .want_previous = put.getWantPrevious(),
              .lease = LeaseId(put.getLease()),
              .ttl = duration_of(put.getTtlUs()),
@@ -366,10 +355,9 @@ Result<CommandBody> read_put(proto::Command::Put::Reader put, const Bytes& buffe
 }
 
 Result<CommandBody> read_delete(proto::Command::Delete::Reader erase) {
-  auto condition = read_condition(erase.getCondition());
-  if (!condition) return std::unexpected(condition.error());
+  auto condition = TRY(read_condition(erase.getCondition()));
   return Delete{.key = as_string(erase.getKey()),
-                .condition = *condition,
+                .condition = condition,
                 .want_previous = erase.getWantPrevious()};
 }
 
@@ -399,9 +387,8 @@ Result<CommandBody> read_body(proto::Command::Reader from, const Bytes& buffer) 
     case proto::Command::DELETE:
       return read_delete(from.getDelete());
     case proto::Command::DELETE_RANGE: {
-      auto range = read_range(from.getDeleteRange());
-      if (!range) return std::unexpected(range.error());
-      return DeleteRange{*std::move(range)};
+      auto range = TRY(read_range(from.getDeleteRange()));
+      return DeleteRange{std::move(range)};
     }
     case proto::Command::TRANSACTION:
     case proto::Command::EXTENDED_TRANSACTION:
@@ -454,9 +441,8 @@ Result<CommandBody> read_body(proto::Command::Reader from, const Bytes& buffer) 
 }
 
 Result<Command> read_command(proto::Command::Reader from, const Bytes& buffer) {
-  auto body = read_body(from, buffer);
-  if (!body) return std::unexpected(body.error());
-  Command command(*std::move(body));
+  auto body = TRY(read_body(from, buffer));
+  Command command(std::move(body));
   if (from.hasCaller()) command.caller = read_caller(from.getCaller());
   if (from.isExtendedTransaction()) {
     const auto extended = from.getExtendedTransaction();

@@ -118,8 +118,7 @@ Result<Bytes> read_value(capnp::Data::Reader from, bool compressed, const Bytes&
 }
 
 Result<CommandBody> read_guarded_put(proto::GuardedPut::Reader from, const Bytes& buffer) {
-  auto value = read_value(from.getValue(), true, buffer);
-  if (!value) return std::unexpected(value.error());
+  auto value = TRY(read_value(from.getValue(), true, buffer));
   std::string key = as_string(from.getKey());
   Transaction transaction;
   transaction.compare.push_back(
@@ -127,7 +126,7 @@ Result<CommandBody> read_guarded_put(proto::GuardedPut::Reader from, const Bytes
   if (from.getViewsOtherwise())
     transaction.failure.emplace_back(ViewOperation{KeyRange::of_key(key)});
   transaction.success.emplace_back(PutOperation{.key = std::move(key),
-                                                .value = *std::move(value),
+                                                .value = std::move(value),
                                                 .lease = LeaseId(from.getLease()),
                                                 .compressed = true});
   return transaction;
@@ -151,10 +150,9 @@ Result<CommandBody> read_recompress(capnp::List<proto::RecompressedValue>::Reade
                                     const Bytes& buffer) {
   Recompress recompress;
   for (const proto::RecompressedValue::Reader each : from) {
-    auto value = read_value(each.getValue(), each.getCompressed(), buffer);
-    if (!value) return std::unexpected(value.error());
+    auto value = TRY(read_value(each.getValue(), each.getCompressed(), buffer));
     recompress.values.push_back({as_string(each.getKey()), Revision(each.getModRevision()),
-                                 *std::move(value), each.getCompressed()});
+                                 std::move(value), each.getCompressed()});
   }
   return recompress;
 }

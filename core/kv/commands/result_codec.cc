@@ -226,17 +226,15 @@ Result<OperationResult> read_operation_result(proto::OperationResult::Reader fro
 Result<CommandResult> read_transaction(proto::CommandResult::TransactionDone::Reader from) {
   TransactionDone done{.revision = Revision(from.getRevision()), .succeeded = from.getSucceeded()};
   for (const auto& each : from.getResults()) {
-    auto result = read_operation_result(each);
-    if (!result) return std::unexpected(result.error());
-    done.results.push_back(*std::move(result));
+    auto result = TRY(read_operation_result(each));
+    done.results.push_back(std::move(result));
   }
   return done;
 }
 
 Result<CommandResult> read_settings_changed(proto::CommandResult::Reader from) {
-  const auto settings = read_settings(from.getSettingsChanged());
-  if (!settings) return std::unexpected(settings.error());
-  return SettingsChanged{*settings};
+  const auto settings = TRY(read_settings(from.getSettingsChanged()));
+  return SettingsChanged{settings};
 }
 
 Result<CommandResult> read_digest_judged(proto::CommandResult::Reader from) {

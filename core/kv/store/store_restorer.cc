@@ -67,7 +67,7 @@ Result<void> Store::Restorer::check(const Change& change) const {
 }
 
 Result<void> Store::Restorer::add(Change change) {
-  if (Result<void> sound = check(change); !sound) return sound;
+  TRY(check(change));
   const auto left = left_.find(change.key());
   if (left != left_.end() && equal(left->second, change.before)) change.before = left->second;
   const ItemRef* held = store_.tree_.find(change.key());
@@ -107,7 +107,7 @@ Result<Store> Store::Restorer::finish() {
   auto changes = changes_of(std::move(undos_), store_.tree_);
   if (!changes) return failure("its changes do not result in its keys");
   for (Change& change : *changes) {
-    if (Result<void> sound = check(change); !sound) return std::unexpected(sound.error());
+    TRY(check(change));
     if (change.before) store_.compression_.count_undo(*change.before, change.revision);
     store_.history_.append(std::move(change));
   }
@@ -117,11 +117,10 @@ Result<Store> Store::Restorer::finish() {
   if (!store_.history_.find_trees(store_.tree_, store_.settings_.history_bytes)) {
     return failure("its changes do not result in its keys");
   }
-  Result<Access> access = Access::restore(access_records_);
-  if (!access) return std::unexpected(access.error());
-  if (access->has_used_etcd_rules() && !store_.settings_.has(Capability::kEtcdRules))
+  Access access = TRY(Access::restore(access_records_));
+  if (access.has_used_etcd_rules() && !store_.settings_.has(Capability::kEtcdRules))
     return failure("a user or a role needs feature level 6");
-  store_.access_ = *std::move(access);
+  store_.access_ = std::move(access);
   left_.clear();
   return std::move(store_);
 }

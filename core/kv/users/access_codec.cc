@@ -105,9 +105,8 @@ Result<Role> read_role(proto::Role::Reader from) {
   for (const auto& [list, ranges] :
        {std::pair(from.getRead(), &role.read), std::pair(from.getWrite(), &role.write)}) {
     for (const auto& each : list) {
-      auto range = read_range(each);
-      if (!range) return std::unexpected(range.error());
-      ranges->push_back(*std::move(range));
+      auto range = TRY(read_range(each));
+      ranges->push_back(std::move(range));
     }
   }
   return role;
@@ -130,9 +129,8 @@ Result<ChangeAccess> read_kind_of_change(proto::ChangeAccess::Reader from) {
   const std::string password = as_string(from.getPasswordHash());
   switch (from.which()) {
     case proto::ChangeAccess::SET_ROLE: {
-      auto role = read_role(from.getSetRole());
-      if (!role) return std::unexpected(role.error());
-      return ChangeAccess{SetRole{*std::move(role)}};
+      auto role = TRY(read_role(from.getSetRole()));
+      return ChangeAccess{SetRole{std::move(role)}};
     }
     case proto::ChangeAccess::REMOVE_ROLE:
       return ChangeAccess{RemoveRole{name}};
@@ -165,9 +163,8 @@ Result<ChangeAccess> read_kind_of_change(proto::ChangeAccess::Reader from) {
       return ChangeAccess{GrantRole{name, roles.front(), from.getGrantRole()}};
     case proto::ChangeAccess::GRANT_KEYS: {
       const auto grant = from.getGrantKeys();
-      auto keys = read_range(grant.getKeys());
-      if (!keys) return std::unexpected(keys.error());
-      return ChangeAccess{GrantKeys{name, *std::move(keys), grant.getReads(), grant.getWrites()}};
+      auto keys = TRY(read_range(grant.getKeys()));
+      return ChangeAccess{GrantKeys{name, std::move(keys), grant.getReads(), grant.getWrites()}};
     }
     case proto::ChangeAccess::ENABLE_FOR_ROOT:
       return ChangeAccess{EnableForRoot{}};

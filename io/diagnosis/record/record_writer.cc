@@ -163,16 +163,15 @@ void RecordWriter::follow_first_jump(const Run& news) {
 }
 
 Result<void> RecordWriter::write(const Record& news, bool packs) {
-  const auto volume = io::volume_of(directory_);
-  if (!volume) return std::unexpected(volume.error());
+  const auto volume = TRY(io::volume_of(directory_));
   std::uint64_t kept_bytes = most_bytes_ - kNewestFileBytes;
-  if (volume->total > 0) kept_bytes = std::min(kept_bytes, volume->total / 32);
+  if (volume.total > 0) kept_bytes = std::min(kept_bytes, volume.total / 32);
   const std::vector<Sample>& samples = newest_.runs.front().samples;
-  if (volume->free < std::min(most_bytes_, kFreeBytesOfFullDisk) ||
+  if (volume.free < std::min(most_bytes_, kFreeBytesOfFullDisk) ||
       (!samples.empty() && samples.back()["short_of_disk"] != 0))
     kept_bytes = std::min(kept_bytes, kKeptBytesOnFullDisk);
   if (std::exchange(trimmed_to_, kept_bytes) != kept_bytes) trim(kept_bytes);
-  if (volume->free < kNewestFileBytes) return failure("the disk is full");
+  if (volume.free < kNewestFileBytes) return failure("the disk is full");
 
   if (file_ && !packs && !io::FilePlace(*file_, record_file_path(directory_, number_)).is_lost()) {
     const std::string block = encode_record(news);
@@ -183,10 +182,9 @@ Result<void> RecordWriter::write(const Record& news, bool packs) {
   ::mkdir(record_folder_in(directory_).c_str(), io::kDirectoryMode);
   if (!previous_file_.empty() && replace(number_ - 1, previous_file_))
     previous_file_ = std::string();
-  auto file = replace(number_, encode_record(newest_));
-  if (!file) return std::unexpected(file.error());
-  io::set_file_for_last_word(file->descriptor());
-  file_ = *std::move(file);
+  auto file = TRY(replace(number_, encode_record(newest_)));
+  io::set_file_for_last_word(file.descriptor());
+  file_ = std::move(file);
   appended_bytes_ = 0;
   return {};
 }

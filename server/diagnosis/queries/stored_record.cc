@@ -44,10 +44,9 @@ Result<std::vector<RecordSource::Extent>> StoredRecord::extents(record::Period p
   for (const record::RecordFile& file : record::files_of_period(directory_, period))
     found.push_back({file.path, file.bytes});
   if (found.empty()) return found;
-  auto newest = record::read_record_file(found.back().path);
-  if (!newest) return std::unexpected(newest.error());
-  found.back().bytes = newest->size();
-  found.back().content = *std::move(newest);
+  auto newest = TRY(record::read_record_file(found.back().path));
+  found.back().bytes = newest.size();
+  found.back().content = std::move(newest);
   return found;
 }
 

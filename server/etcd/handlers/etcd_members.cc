@@ -168,10 +168,9 @@ Chosen change_of(const Calls& calls, Method method, const raft::Member& member,
     if (member.is_unnamed()) return unmet(kNotInSync);
     return raft::PromoteServer{member.id};
   }
-  const auto address = address_for(calls, urls, &member);
-  if (!address) return std::unexpected(address.error());
+  const auto address = TRY(address_for(calls, urls, &member));
   return raft::MoveServer{.member = member.peer(),
-                          .address = *address,
+                          .address = address,
                           .http_address = member.http_address,
                           .urls = {.peer = recorded_urls(urls)}};
 }
@@ -193,12 +192,11 @@ void member_add(Calls& calls, const Call& call, const Request& request) {
   if (!calls.take_message(call, request, asked)) return;
   const std::vector<std::string> urls(asked.peerurls().begin(), asked.peerurls().end());
   change_members(calls, call, [&calls, urls, learner = asked.islearner()](const auto&) -> Chosen {
-    const auto address = address_for(calls, urls, nullptr);
-    if (!address) return std::unexpected(address.error());
+    const auto address = TRY(address_for(calls, urls, nullptr));
     // Ids that follow from names are odd.
     const std::uint64_t number = (server::fresh_seed() | 3) - 1;
     return raft::AddServer{.id = raft::ServerId("unstarted-" + hex16(number)),
-                           .address = *address,
+                           .address = address,
                            .http_address = {},
                            .learner = learner,
                            .number = number,

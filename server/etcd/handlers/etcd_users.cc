@@ -118,10 +118,8 @@ ParsedChange parse_new_user(const pb::UserAddRequest& asked, bool as_etcd) {
   if (asked.options().no_password()) return AccessChange{{add}};
   if (!as_etcd || !asked.password().empty()) return AccessChange{{add}, asked.password()};
   // etcd would ignore the hash, and so leave the user open to anyone.
-  const auto hash = asked.hashedpassword().empty() ? std::string(io::kEmptyPasswordHash)
-                                                   : parse_hash(asked.hashedpassword());
-  if (!hash) return std::unexpected(hash.error());
-  add.password_hash = *hash;
+  add.password_hash = TRY(asked.hashedpassword().empty() ? std::string(io::kEmptyPasswordHash)
+                                                         : parse_hash(asked.hashedpassword()));
   return AccessChange{{add}};
 }
 
@@ -135,9 +133,8 @@ ParsedChange parse_new_password(const pb::NameRequest& asked, bool as_etcd) {
   // In etcd, a password takes precedence over a hash.
   if (asked.hashedpassword().empty() || (as_etcd && !asked.password().empty()))
     return AccessChange{{kv::ChangeUser{asked.name(), std::nullopt, ""}}, asked.password()};
-  const auto hash = parse_hash(asked.hashedpassword());
-  if (!hash) return std::unexpected(hash.error());
-  return AccessChange{{kv::ChangeUser{asked.name(), std::nullopt, *hash}}};
+  const auto hash = TRY(parse_hash(asked.hashedpassword()));
+  return AccessChange{{kv::ChangeUser{asked.name(), std::nullopt, hash}}};
 }
 
 ParsedChange parse_permission(const pb::RoleGrantPermissionRequest& asked) {
