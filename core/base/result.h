@@ -47,10 +47,10 @@ inline std::unexpected<Error> failure(std::string message, Error::Kind kind = Er
 // Yields the value of a std::expected, or returns its error from the enclosing function. Use it as
 // a statement, or as the whole initialiser of a variable or right side of an assignment: a return
 // from the middle of a larger expression may skip destructors in g++.
-#define TRY(...)                                                               \
-  __extension__({                                                              \
-    auto&& tried = (__VA_ARGS__);                                              \
-    if (!tried.has_value())                                                    \
+#define TRY(...)                                                                \
+  __extension__({                                                               \
+    auto&& tried = (__VA_ARGS__);                                               \
+    if (!tried.has_value())                                                     \
       return ::std::unexpected(::std::forward<decltype(tried)>(tried).error()); \
-    *::std::forward<decltype(tried)>(tried);                                   \
+    *::std::forward<decltype(tried)>(tried);                                    \
   })

@@ -92,9 +92,7 @@ struct ReplicaState {
   bool awaits_raise() const { return store.settings().feature_level < kv::kLowestLevel; }
   // Returns whether this server, as leader, would accept writes. While it would not, sessions and
   // leases must not expire, because clients cannot renew them.
-  bool accepts_writes() const {
-    return !stopping && !raft.paused() && serves() && !awaits_raise();
-  }
+  bool accepts_writes() const { return !stopping && !raft.paused() && serves() && !awaits_raise(); }
   // Proposes a command of the leader itself. Returns whether it is in the log now.
   bool propose(const kv::Command& command) {
     return append(kv::encode_command(command, Caller::server())).has_value();
