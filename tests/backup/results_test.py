@@ -152,26 +152,36 @@ class Members(ResultCase):
         self.assertIn("<html", page.read_text())
         self.ctl("report", bug)
 
+    def purge_while_freezing(self, pid, options):
+        """Returns the exit code, the output and the errors of a purge that meets the process."""
+        # A purge of little data may be done with that member before the signal arrives.
+        for _ in range(20):
+            os.kill(pid, signal.SIGCONT)
+            purge = subprocess.Popen(
+                [PROGRAMS / "anchorctl", "purge", "--compact", *options],
+                stdout=subprocess.PIPE,
+                stderr=subprocess.PIPE,
+                text=True,
+                env=ENVIRONMENT | self.environment,
+            )
+            self.addCleanup(purge.kill)
+            self.assertIn("purging", purge.stderr.readline())
+            os.kill(pid, signal.SIGSTOP)
+            out, error = purge.communicate(timeout=200)
+            if purge.returncode != 0:
+                break
+        return purge.returncode, out, error
+
     def check_purge_passes_frozen_member(self, *options):
         self.start_cluster(3)
         self.put("password", "the-leaked-secret")
         self.ctl("del", "password")
         leader = self.servers[int(self.cluster.tell("leader")) - 1]
         frozen, other = (server for server in self.servers if server is not leader)
-        purge = subprocess.Popen(
-            [PROGRAMS / "anchorctl", "purge", "--compact", *options],
-            stdout=subprocess.PIPE,
-            stderr=subprocess.PIPE,
-            text=True,
-            env=ENVIRONMENT | self.environment,
-        )
-        self.addCleanup(purge.kill)
-        self.assertIn("purging", purge.stderr.readline())
         pid = int(frozen.tell("pid"))
-        os.kill(pid, signal.SIGSTOP)
         self.addCleanup(os.kill, pid, signal.SIGCONT)
-        out, error = purge.communicate(timeout=200)
-        self.assertEqual(purge.returncode, 1)
+        code, out, error = self.purge_while_freezing(pid, options)
+        self.assertEqual(code, 1)
         self.assertIn(f"not purged: {frozen.id}\n", error, out)
         self.assertIn("anchorctl mirror", out)
         for server in (leader, other):

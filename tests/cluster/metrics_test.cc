@@ -129,7 +129,8 @@ TEST_F(MetricsOfACluster, ReportLagAndRoundTripsOfEachPeer) {
   behind.resume();
   EXPECT_TRUE(
       becomes(leader, "peer_match_lag_entries" + peer, [](double lag) { return lag == 0; }));
-  EXPECT_GT(Scrape(leader)["peer_round_trip_seconds_count" + peer], sent);
+  EXPECT_TRUE(becomes(leader, "peer_round_trip_seconds_count" + peer,
+                      [sent](double count) { return count > sent; }));
   // Only the leader knows the lag.
   EXPECT_FALSE(Scrape(behind).text().contains("anchor_peer_match_lag_entries{"));
 }

@@ -60,7 +60,7 @@ exits 1 '*names the trace itself*' anchor-sim report example.trace -o ./example.
 exits 1 '*cannot write missing/report.html: No such file*' \
   anchor-sim report example.trace -o missing/report.html
 echo 'crash n9' >>example.trace
-exits 1 "anchor-sim: example.trace:9: 'n9' does not exist*" anchor-sim replay example.trace
+exits 1 "anchor-sim: example.trace:8: 'n9' does not exist*" anchor-sim replay example.trace
 
 printf '%s\n' 'anchor-trace 2' 'heal' 'expect n1 leads within 1s' >luck.trace
 exits 2 'luck.trace:2: note in 9 of 9 seeds*invariant=expectation*held in [1-8] of 9 seeds' \
@@ -79,7 +79,7 @@ exits 0 '*drop snapshot*no message matched*' anchor-sim try --seeds 1 --line '1s
 exits 1 '*expected a setting, or a fault*' anchor-sim try --line 'heal'
 exits 1 '*--kill leader@0s: skipped*no server leads*' anchor-sim try --seeds 1 --kill leader@0s
 
-printf '%s\n' 'anchor-trace 2' 'elect n1' 'put a old' 'crash n3 for 1s' \
+printf '%s\n' 'anchor-trace 2' 'feature-level 7' 'elect n1' 'put a old' 'crash n3 for 1s' \
   'put a new' 'crash n1' 'rot n2 last-commit for 1s' 'wait 40s' >lost.trace
 exits 0 '*Beyond repair at *n2 has lost entry*' anchor-sim explain lost.trace
 exits 0 '*beyond repair in 2 seeds*held in 0 of 2 seeds' anchor-sim replay lost.trace --seeds 2
