@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 # As a part of another project, anchor is only the client library. Even project() is left out,
 # because it would give its version to a parent that has none.
@@ -8,11 +8,16 @@ if(NOT CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
 endif()
 
 project(anchor VERSION 0.6.0 LANGUAGES C CXX)
-# An argument of a function may be empty.
-if(POLICY CMP0174)
-  cmake_policy(SET CMP0174 NEW)
+
+set(oldest_GNU 16)
+set(oldest_Clang 22)
+if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${oldest_${CMAKE_CXX_COMPILER_ID}}")
+  message(FATAL_ERROR "anchor needs GCC ${oldest_GNU} or clang ${oldest_Clang}, but "
+    "${CMAKE_CXX_COMPILER} is version ${CMAKE_CXX_COMPILER_VERSION}. Name a newer compiler in the "
+    "variables CC and CXX, and delete ${PROJECT_BINARY_DIR}/CMakeCache.txt.")
 endif()
 
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
@@ -64,7 +69,7 @@ endif()
 set(launcher env GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
 set(huge_pages ${PROJECT_BINARY_DIR}/huge_pages.so)
 # LD_PRELOAD cannot name a path with a space or a colon.
-if(CMAKE_COMPILER_IS_GNUCXX AND NOT CMAKE_CROSSCOMPILING AND NOT huge_pages MATCHES "[ :]")
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_CROSSCOMPILING AND NOT huge_pages MATCHES "[ :]")
   execute_process(RESULT_VARIABLE failed ERROR_QUIET COMMAND
     ${CMAKE_C_COMPILER} -shared -fPIC -o ${huge_pages} ${PROJECT_SOURCE_DIR}/.dev/huge_pages.c)
   if(NOT failed)
@@ -103,17 +108,12 @@ endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # The compiler collects no garbage until it uses 1 GiB.
   add_compile_options(--param=ggc-min-heapsize=1048576)
-  # g++ 12 wrongly reports members of a variant as uninitialised. Which ones depends on the batches,
+  # g++ wrongly reports members of a variant as uninitialised. Which ones depends on the batches,
   # and so on the machine.
   add_compile_options(-Wno-maybe-uninitialized)
 endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  # Cap'n Proto 0.9's headers are ambiguous under C++20's rewritten operators; see the header.
-  set(compat ${PROJECT_SOURCE_DIR}/proto/clang_compat.h)
-  add_compile_options("$<$<COMPILE_LANGUAGE:CXX>:SHELL:-include ${compat}>")
-  # libstdc++ 12's stable_sort calls a function that C++17 has deprecated.
-  add_compile_options(-Wno-deprecated-declarations)
-endif()
+add_compile_options(
+  "$<$<COMPILE_LANGUAGE:CXX>:SHELL:-include ${PROJECT_SOURCE_DIR}/proto/capnp_compat.h>")
 
 # Every anchor target is compiled with these warnings; third-party C is not.
 add_library(anchor_warnings INTERFACE)

@@ -11,10 +11,10 @@ configure() {
   directory=$(directory_of "$1")
   case $1 in
     release) ;;
-    dev) tools=(clang-19 mold) ;;
-    tidy) tools=(clang-19 libbenchmark-dev mold) ;;
-    # llvm-19 has the program that puts names into a sanitizer's report.
-    *) tools=(clang-19 libclang-rt-19-dev llvm-19 mold) ;;
+    dev) tools=(clang-22 mold) ;;
+    tidy) tools=(clang-22 libbenchmark-dev mold) ;;
+    # llvm-22 has the program that puts names into a sanitizer's report.
+    *) tools=(clang-22 libclang-rt-22-dev llvm-22 mold) ;;
   esac
   install_missing "${build_packages[@]}" "${tools[@]}"
   presets=ANCHOR_PRESETS_HASH:INTERNAL=$(sha256sum <CMakePresets.json | cut -c1-16)
@@ -22,7 +22,7 @@ configure() {
     # Runs CMake only if its inputs have changed. The second command shows its errors.
     ninja -C "$directory" build.ninja &>/dev/null || cmake --preset "$1" >/dev/null
   else
-    cmake --preset "$1" --fresh --no-warn-unused-cli "-D$presets" >/dev/null
+    cmake --preset "$1" --fresh -Wno-unused-cli "-D$presets" >/dev/null
   fi
 }
 

@@ -18,7 +18,7 @@ from concurrent.futures import ThreadPoolExecutor, as_completed
 from dataclasses import dataclass, field
 from pathlib import Path
 
-PROGRAM = "clang-tidy-19"
+PROGRAM = "clang-tidy-22"
 CONFIGURATION = Path(".clang-tidy")
 
 

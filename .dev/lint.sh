@@ -23,8 +23,8 @@ cmd_format() {
     --check) clang=(--dry-run -Werror) black=(--check --diff) go=-d ;;
     *) fail_usage "format: the only option is --check" ;;
   esac
-  install_missing black clang-format-19 git golang-go
-  sources '*.h' '*.cc' | with_files -P "$(nproc)" -n 200 clang-format-19 "${clang[@]}"
+  install_missing black clang-format-22 git golang-go
+  sources '*.h' '*.cc' | with_files -P "$(nproc)" -n 200 clang-format-22 "${clang[@]}"
   linted_sources '*.py' | with_files $python -m black --quiet --line-length 100 "${black[@]}"
   differences=$(linted_sources '*.go' | with_files gofmt "$go")
   [[ -z $differences ]] || fail "$differences"
@@ -73,7 +73,7 @@ cmd_lint() {
   lint_python
   lint_go
   lint_scripts
-  install_missing clang-tidy-19
+  install_missing clang-tidy-22
   # Generates the headers that the sources include.
   build tidy proto/all
   sources '*.h' '*.cc' |

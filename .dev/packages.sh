@@ -21,7 +21,7 @@ readonly etcd_packages=(
 )
 readonly site_packages=(mkdocs mkdocs-material python3-cmarkgfm python3-pygments)
 readonly other_programs=(
-  caddy chromium clang-19 clang-tidy-19 debhelper dnsmasq-base haproxy lintian man-db nginx
+  caddy chromium clang-22 clang-tidy-22 debhelper dnsmasq-base haproxy lintian man-db nginx
   prometheus python3-yaml systemd
 )
 # Debian enables these services when it installs their packages.

@@ -26,8 +26,8 @@ report_branches() {
   rm -f $counts.*
   # With %c the counters live in the file, so those of the swarm's child processes are kept too.
   LLVM_PROFILE_FILE=$counts.%craw build-branches/anchor-sim swarm --jobs 1 "$@" >&2
-  llvm-profdata-19 merge $counts.raw -o $counts.merged
-  llvm-cov-19 export --skip-functions --skip-expansions --instr-profile $counts.merged \
+  llvm-profdata-22 merge $counts.raw -o $counts.merged
+  llvm-cov-22 export --skip-functions --skip-expansions --instr-profile $counts.merged \
     --compilation-dir "$PWD" build-branches/anchor-sim core/{raft,repair,storage} |
     /usr/bin/python3 .dev/rare_branches.py
 }
@@ -104,6 +104,6 @@ check_fuzz() {
 
 check_mutants() {
   install_missing "${build_packages[@]}"
-  [[ " $* " != *' --fuzz '* ]] || install_missing clang-19 libclang-rt-19-dev
+  [[ " $* " != *' --fuzz '* ]] || install_missing clang-22 libclang-rt-22-dev
   exec tests/mutants/run.sh "$@"
 }

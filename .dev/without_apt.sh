@@ -9,11 +9,11 @@ readonly compiler=${CXX:-c++}
 # is not listed has a program of its own name. `optional` packages are not looked for.
 declare -rA sign_of=(
   [ca-certificates]=optional [capnproto]='program capnp' [ccache]=optional
-  [clang-19]='program clang++-19' [dnsmasq-base]='program dnsmasq' [etcd-client]='program etcdctl'
+  [clang-22]='program clang++-22' [dnsmasq-base]='program dnsmasq' [etcd-client]='program etcdctl'
   [etcd-server]='program etcd' [g++]="program $compiler" [golang-go]='program go'
   [iproute2]='program ip' [kubernetes-client]='program kubectl'
   [libbenchmark-dev]='header benchmark/benchmark.h' [libcapnp-dev]='module capnp-rpc'
-  [libclang-rt-19-dev]=optional [libcli11-dev]='header CLI/CLI.hpp' [libcrypt-dev]='module libcrypt'
+  [libclang-rt-22-dev]=optional [libcli11-dev]='header CLI/CLI.hpp' [libcrypt-dev]='module libcrypt'
   [libcurl4-openssl-dev]='module libcurl' [libgtest-dev]='header gtest/gtest.h'
   [libjemalloc-dev]='module jemalloc' [libllhttp-dev]='module libllhttp'
   [liblmdb-dev]='header lmdb.h'
@@ -24,7 +24,7 @@ declare -rA sign_of=(
   [libspdlog-dev]='module spdlog' [libssl-dev]='module libssl'
   [libtomlplusplus-dev]='header toml++/toml.h' [libunistring-dev]='header unistr.h'
   [libuv1-dev]='module libuv' [libyaml-cpp-dev]='module yaml-cpp' [libzstd-dev]='module libzstd'
-  [llvm-19]=optional [man-db]='program man' [ninja-build]='program ninja'
+  [llvm-22]=optional [man-db]='program man' [ninja-build]='program ninja'
   [nlohmann-json3-dev]='header nlohmann/json.hpp' [node-llhttp]='file /usr/share/llhttp/llhttp.c'
   [nodejs]='program node' [procps]='program pgrep' [prometheus-cpp-dev]='module prometheus-cpp-pull'
   [protobuf-compiler]='program protoc' [systemd]='program systemctl' [zlib1g-dev]='module zlib'

@@ -126,9 +126,7 @@ void WatchSession::changed(WatchId id, State from, State to) {
   if (to == State::kReady || (progress_requested_ && busy_count_ == 0)) handlers_.wake();
 }
 
-// Where this is inlined, g++ 12 warns about the alternatives that the body does not hold.
-[[gnu::noinline]] WatchResponse WatchSession::response_for(std::int64_t name,
-                                                           WatchResponse::Body body) const {
+WatchResponse WatchSession::response_for(std::int64_t name, WatchResponse::Body body) const {
   return {name, store_.revision(), std::move(body)};
 }
 

@@ -31,7 +31,7 @@ build_commit() (
   git archive "$1" | tar --extract --directory "$sources"
   # With the base directory, all clones on a machine share ccache's results.
   export CCACHE_BASEDIR=$sources
-  cmake -S "$sources" -B "$sources/build" -G Ninja --no-warn-unused-cli -DBUILD_TESTING=OFF \
+  cmake -S "$sources" -B "$sources/build" -G Ninja -Wno-unused-cli -DBUILD_TESTING=OFF \
     "${options[@]}" >/dev/null
   targets=(anchor)
   ! needs_anchorctl "$1" || targets+=(anchorctl)
@@ -51,8 +51,8 @@ if [[ ${1:-} == --unoptimised ]]; then
   ! command -v ld.gold >/dev/null || options+=(-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=gold)
   # CI builds the last release, for which clang takes half the time of g++. That release's
   # CMakeLists.txt does not ask for huge pages itself.
-  if (($# == 0)) && command -v clang++-19 >/dev/null; then
-    export CC=clang-19 CXX=clang++-19 GLIBC_TUNABLES=glibc.malloc.hugetlb=1
+  if (($# == 0)) && command -v clang++-22 >/dev/null; then
+    export CC=clang-22 CXX=clang++-22 GLIBC_TUNABLES=glibc.malloc.hugetlb=1
   fi
 fi
 (($# <= 1)) || fail "expected at most one argument: a commit or the path of a program"

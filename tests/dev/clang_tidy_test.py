@@ -17,7 +17,7 @@ class ClangTidy(ScratchCase):
         self.write("build/Unity/all.cxx", f'#include "{self.root}/a.cc"\n#include "b.cc"\n')
         self.write("build/headers/c.h.cc", '#include "c.h"\n')
         commands = [
-            {"directory": str(self.root), "command": "clang++-19 -I. -o out", "file": file}
+            {"directory": str(self.root), "command": "clang++-22 -I. -o out", "file": file}
             for file in ["build/Unity/all.cxx", "build/headers/c.h.cc"]
         ]
         self.write("build/compile_commands.json", json.dumps(commands))

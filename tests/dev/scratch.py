@@ -46,7 +46,7 @@ class ProjectCase(ScratchCase):
     def project(self, tests, build="true"):
         """Writes a CMake project whose tests and only step of the build are shell commands."""
         self.write("build.sh", build)
-        lines = ["cmake_minimum_required(VERSION 3.25)", "project(test NONE)", "enable_testing()"]
+        lines = ["cmake_minimum_required(VERSION 4.4)", "project(test NONE)", "enable_testing()"]
         lines.append(
             "add_custom_target(test_programs sh ../build.sh -o CMakeFiles/a.dir/b_cxx.cxx.o)"
         )

@@ -98,7 +98,7 @@ options=()
 [[ $search != chaos ]] || target=chaos
 if [[ $search == fuzz ]]; then
   target=fuzz_cluster build+=-fuzz
-  options=(-DCMAKE_C_COMPILER=clang-19 -DCMAKE_CXX_COMPILER=clang++-19 -DANCHOR_FUZZ=ON
+  options=(-DCMAKE_C_COMPILER=clang-22 -DCMAKE_CXX_COMPILER=clang++-22 -DANCHOR_FUZZ=ON
     -DANCHOR_SANITIZE=fuzzer-no-link)
 fi
 build() { ninja -C "$build" "$target" >"$scratch/build.log" 2>&1; }

@@ -31,7 +31,7 @@ grep -qw crc32cx "$emulated/instructions" || { echo "no CRC instruction was run"
 
 # The tests replace functions of the C library, which a static program does not allow.
 in_builder "$builder" install -D -t build/static build/anchor build/anchorctl
-in_builder "$builder" cmake --preset release --fresh --no-warn-unused-cli \
+in_builder "$builder" cmake --preset release --fresh -Wno-unused-cli \
   --toolchain /anchor/server/deploy/release/arm64.cmake >/dev/null
 in_builder "$builder" ninja -C build "${unit_tests[@]}"
 in_builder "$builder" .dev/apt_install.sh '' cpio iproute2 qemu-system-arm zstd >/dev/null

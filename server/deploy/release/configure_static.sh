@@ -10,6 +10,6 @@ toolchain=()
 "$here/static_libraries.sh" $libraries "$triplet" "${toolchain[@]}"
 # A cross compiler would prefer its own copy of glibc, which gets no security updates.
 directories="-L$libraries -B/usr/lib/$triplet/"
-PKG_CONFIG_PATH=$libraries cmake --preset release --fresh --no-warn-unused-cli "${toolchain[@]}" \
+PKG_CONFIG_PATH=$libraries cmake --preset release --fresh -Wno-unused-cli "${toolchain[@]}" \
   -DANCHOR_STATIC=ON -DANCHOR_LINE_NUMBERS=ON -DBUILD_TESTING=OFF \
   -DCMAKE_EXE_LINKER_FLAGS="$directories" "${@:2}" >/dev/null

@@ -20,7 +20,7 @@ collect() {
 
 # make_package PRESET
 make_package() {
-  in_builder "$builder" cmake --preset "$1" --fresh --no-warn-unused-cli -DBUILD_TESTING=OFF \
+  in_builder "$builder" cmake --preset "$1" --fresh -Wno-unused-cli -DBUILD_TESTING=OFF \
     -DANCHOR_LINE_NUMBERS=ON >/dev/null
   in_builder "$builder" ninja -C build anchor_manuals
   collect DEB_BUILD_OPTIONS= server/deploy/build_deb.sh build /out

@@ -1,8 +1,6 @@
-// Forced into every clang compilation. Cap'n Proto 0.9.2 declares StringPtr's comparison with a C
-// string as a member only, which C++20's reversed candidates make ambiguous for clang (g++ accepts
-// it). An exact non-member match settles the question.
+// Forced into every compilation. Cap'n Proto 0.9's headers compare a C string with a StringPtr, but
+// leave that to reversed operators, which C++20 does not consider for this class.
 #pragma once
-#ifdef __cplusplus
 #include <capnp/common.h>
 #include <kj/string.h>
 
@@ -15,5 +13,4 @@ inline bool operator!=(const char* a, const StringPtr& b) {
   return !(StringPtr(a) == b);
 }
 }  // namespace kj
-#endif
 #endif
