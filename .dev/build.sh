@@ -16,6 +16,7 @@ configure() {
     # llvm-22 has the program that puts names into a sanitizer's report.
     *) tools=(clang-22 libclang-rt-22-dev llvm-22 mold) ;;
   esac
+  require_version CMake 4.4 cmake
   install_missing "${build_packages[@]}" "${tools[@]}"
   presets=ANCHOR_PRESETS_HASH:INTERNAL=$(sha256sum <CMakePresets.json | cut -c1-16)
   if grep -qsx "$presets" "$directory/CMakeCache.txt"; then

@@ -5,7 +5,7 @@
 llhttp_package=libllhttp-dev
 ! grep -qs '^12\.' /etc/debian_version || llhttp_package=node-llhttp
 readonly build_packages=(
-  ca-certificates capnproto ccache cmake curl g++ git libcapnp-dev libcli11-dev libcrypt-dev
+  ca-certificates capnproto ccache curl git libcapnp-dev libcli11-dev libcrypt-dev
   libcurl4-openssl-dev libgtest-dev libjemalloc-dev liblmdb-dev libncurses-dev libnghttp2-dev
   libprotobuf-dev libprotozero-dev libpugixml-dev librapidcheck-dev libsimdjson-dev libsodium-dev
   libspdlog-dev libssl-dev libtomlplusplus-dev libunistring-dev libuv1-dev libyaml-cpp-dev
@@ -65,19 +65,25 @@ install_missing() {
   as_root .dev/apt_install.sh "${services[*]}" "${missing[@]}"
 }
 
-# The releases before 0.4.0 build only on Debian 12.
-install_for_earlier_releases() {
-  install_missing "${build_packages[@]}" libsystemd-dev
+# require_version NAME OLDEST PROGRAM: for the tools of which Debian's packages are too old.
+require_version() {
+  local version
+  version=$("$3" --version 2>/dev/null | grep -m 1 -oE '[0-9]+(\.[0-9]+)+') ||
+    fail "$3 is missing; install $1 $2 or later"
+  printf '%s\n' "$2" "$version" | sort --version-sort --check=quiet ||
+    fail "$3 is version $version; install $1 $2 or later, and put it first in PATH"
 }
 
-# Debian's packages of Node.js and kubectl would conflict with those of their makers.
-install_node() {
-  command -v npm >/dev/null || install_missing nodejs npm
+require_node() { require_version Node.js 26 node; }
+
+# Earlier releases are built with Debian's compiler. Those before 0.4.0 build only on Debian 12.
+install_for_earlier_releases() {
+  install_missing "${build_packages[@]}" g++ libsystemd-dev
 }
 
 install_npm_packages() {
   local folder
-  install_node
+  require_node
   for folder in tests/console tests/docs/recipes tests/kubernetes; do
     [[ $folder/node_modules/.package-lock.json -nt $folder/package-lock.json ]] ||
       npm ci --prefix "$folder" --ignore-scripts --no-audit --no-fund
@@ -87,6 +93,7 @@ install_npm_packages() {
 install_other_programs() {
   install_missing "${test_packages[@]}" "${etcd_packages[@]}" "${site_packages[@]}" \
     "${other_programs[@]}"
+  # Debian's package would conflict with that of kubectl's makers.
   command -v kubectl >/dev/null || install_missing kubernetes-client
   install_npm_packages
 }

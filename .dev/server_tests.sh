@@ -114,7 +114,7 @@ check_s3() {
 }
 
 check_openapi() {
-  install_node
+  require_node
   build release launcher
   exec tests/docs/openapi.sh
 }

@@ -26,7 +26,7 @@ declare -rA sign_of=(
   [libuv1-dev]='module libuv' [libyaml-cpp-dev]='module yaml-cpp' [libzstd-dev]='module libzstd'
   [llvm-22]=optional [man-db]='program man' [ninja-build]='program ninja'
   [nlohmann-json3-dev]='header nlohmann/json.hpp' [node-llhttp]='file /usr/share/llhttp/llhttp.c'
-  [nodejs]='program node' [procps]='program pgrep' [prometheus-cpp-dev]='module prometheus-cpp-pull'
+  [procps]='program pgrep' [prometheus-cpp-dev]='module prometheus-cpp-pull'
   [protobuf-compiler]='program protoc' [systemd]='program systemctl' [zlib1g-dev]='module zlib'
   [python3-etcd3gw]='python etcd3gw' [python3-oslotest]='python oslotest'
   [python3-requests]='python requests'

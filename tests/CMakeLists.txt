@@ -228,7 +228,7 @@ anchor_command_test(mutants.fit COMMAND ${here}/mutants/run.sh --check)
 set(unittest env --chdir=${here}/dev python3 -B -m unittest --verbose)
 anchor_command_test(dev.scripts WAITS
   COMMAND ${unittest} check_test jobs_test progress_test results_test selection_test sim_test
-    steps_test without_apt_test)
+    steps_test tool_versions_test without_apt_test)
 anchor_command_test(dev.clang_tidy OTHER_PROGRAMS COMMAND ${unittest} clang_tidy_test)
 anchor_command_test(docs.links COMMAND ${here}/docs/links.sh)
 anchor_command_test(docs.site OTHER_PROGRAMS COMMAND ${unittest} site_test)

@@ -41,6 +41,8 @@ build_commit() (
   mv "${targets[@]/#/$sources/build/}" "$directory"
 )
 
+# The releases were written for Debian's own compiler.
+[[ ! -x /usr/bin/g++ ]] || export CC=/usr/bin/gcc CXX=/usr/bin/g++
 programs=build/released options=(-DCMAKE_BUILD_TYPE=RelWithDebInfo)
 if [[ ${1:-} == --unoptimised ]]; then
   shift
