@@ -67,7 +67,7 @@ std::string config_mistake(const toml::parse_error& error, std::string_view text
 Result<void> check_config_key(const std::string& key) {
   std::vector<std::string> known;
   for (const ConnectionOption& option : kConnectionOptions) known.emplace_back(option.flag + 2);
-  if (std::ranges::find(known, key) != known.end()) return {};
+  if (std::ranges::contains(known, key)) return {};
   if (key == "password") return failure("the file cannot hold a password; use a token");
   const auto meant = similar_word(lower_case(key), known);
   return failure(meant ? "unknown option; did you mean '" + *meant + "'?"

@@ -3,8 +3,10 @@
 #include <curl/curl.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <ctime>
 #include <filesystem>
+#include <format>
 #include <fstream>
 #include <sstream>
 #include <string_view>
@@ -61,9 +63,8 @@ std::string filter_authorities(const std::string& path, std::time_t time) {
     std::ifstream file(each);
     for (std::string line; std::getline(file, line);) lines << line << '\n';
   }
-  std::tm parts{};
-  std::string now(16, ' ');
-  now.resize(std::strftime(now.data(), now.size(), "%Y%m%d%H%M%SZ", ::gmtime_r(&time, &parts)));
+  const std::string now =
+      std::format("{:%Y%m%d%H%M%S}Z", std::chrono::sys_seconds(std::chrono::seconds(time)));
   std::string kept;
   std::string block;
   std::string digits;

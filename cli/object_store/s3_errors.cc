@@ -18,7 +18,7 @@ struct S3Refusal {
   bool has_body = false;
 
   bool is(std::initializer_list<std::string_view> codes) const {
-    return std::ranges::find(codes, code) != codes.end();
+    return std::ranges::contains(codes, code);
   }
   // Backblaze B2 has no code of its own for a full account.
   bool is_full() const {

@@ -5,7 +5,8 @@
 
 #include <algorithm>
 #include <array>
-#include <ctime>
+#include <chrono>
+#include <format>
 
 #include "core/base/text.h"
 
@@ -26,11 +27,8 @@ std::string signature_hash(std::string_view text) {
 }
 
 std::string signature_time() {
-  const std::time_t now = std::time(nullptr);
-  std::tm fields{};
-  std::array<char, 32> text{};
-  return {text.data(),
-          std::strftime(text.data(), text.size(), "%Y%m%dT%H%M%SZ", ::gmtime_r(&now, &fields))};
+  const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+  return std::format("{:%Y%m%dT%H%M%S}Z", now);
 }
 
 }  // namespace

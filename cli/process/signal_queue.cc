@@ -68,7 +68,7 @@ bool asks_to_end(int signal) {
 bool ends_by_default(int signal) {
   static constexpr std::array kOthers{SIGCHLD, SIGCONT, SIGSTOP, SIGTSTP,
                                       SIGTTIN, SIGTTOU, SIGURG,  SIGWINCH};
-  return std::ranges::find(kOthers, signal) == kOthers.end();
+  return !std::ranges::contains(kOthers, signal);
 }
 
 SignalQueue::SignalQueue(sigset_t signals, bool loses_none)

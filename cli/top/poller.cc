@@ -32,7 +32,7 @@ bool shows_keys(const Model& model) {
   const Scale scale = scale_of(model.view.size);
   if (scale != Scale::kAll && scale != Scale::kSome) return false;
   const auto places = lay_out(model, model.view.size);
-  return std::ranges::find(places, Panel::kKeys, &Place::panel) != places.end();
+  return std::ranges::contains(places, Panel::kKeys, &Place::panel);
 }
 
 }  // namespace

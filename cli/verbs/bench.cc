@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <chrono>
 #include <cmath>
 #include <csignal>
-#include <cstdio>
+#include <format>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -46,9 +47,7 @@ double ops_per_second(const BenchResult& result) {
 }
 
 std::string decimal(double number, int places) {
-  std::array<char, 64> text{};
-  std::snprintf(text.data(), text.size(), "%.*f", places, number);
-  return text.data();
+  return std::format("{:.{}f}", number, places);
 }
 
 std::string mode_name(BenchPlan::Mode mode) {

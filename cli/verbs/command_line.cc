@@ -101,7 +101,7 @@ std::optional<std::string> verb_of_a_group(const std::vector<const CLI::App*>& g
                                            const std::string& word) {
   for (const CLI::App* group : groups) {
     const auto names = names_of(all_verbs(*group));
-    if (std::ranges::find(names, word) != names.end()) return group->get_name() + " " + word;
+    if (std::ranges::contains(names, word)) return group->get_name() + " " + word;
   }
   return std::nullopt;
 }
@@ -132,8 +132,7 @@ std::optional<std::string> synonym(const std::vector<std::string>& verbs, std::s
        {"status", "inspect"}});
   for (const auto& [other, verb] : kSynonyms) {
     const std::string_view first_word = verb.substr(0, verb.find(' '));
-    if (other == word && std::ranges::find(verbs, first_word) != verbs.end())
-      return std::string(verb);
+    if (other == word && std::ranges::contains(verbs, first_word)) return std::string(verb);
   }
   return std::nullopt;
 }

@@ -82,9 +82,9 @@ struct KeepAliveVerb final : Verb {
   }
   VerbResult run(const Context& context) const override {
     const Json lease = TRY(ask_json(context.client, lease_renewal(id)));
-    print_answer(lease, context, [&](const Json& kept) {
+    TRY(print_answer(lease, context, [&](const Json& kept) {
       context.console.out << milliseconds_text(number_in(kept, "ttl_ms")) << "\n";
-    });
+    }));
     if (!forever) return ExitCode::kOk;
     context.console.out.flush();
     const Duration ttl = std::chrono::milliseconds(number_in(lease, "ttl_ms"));
@@ -146,7 +146,7 @@ struct ShowVerb final : Verb {
   }
   VerbResult run(const Context& context) const override {
     const Json answer = TRY(ask_json(context.client, {.target = "/lease/" + std::to_string(id)}));
-    print_answer(answer, context, [&](const Json& lease) {
+    TRY(print_answer(answer, context, [&](const Json& lease) {
       std::vector<std::vector<Cell>> rows{
           {{"id"}, {std::to_string(number_in(lease, "id"))}},
           {{"ttl"}, {milliseconds_text(number_in(lease, "ttl_ms"))}},
@@ -157,7 +157,7 @@ struct ShowVerb final : Verb {
         rows.push_back({{"key"}, {cell_text(bytes.value_or("?"), context.console)}});
       }
       print_table(rows, context);
-    });
+    }));
     if (answer.value("more", Json(false)) != true) return ExitCode::kOk;
     return exit_code_for("the lease has further keys, which the server does not list", partial,
                          context);

@@ -212,7 +212,7 @@ Done replace_dictionaries(bool may_compact, const Context& context) {
 
 void add_copy(Json& copies, const char* kind, const std::string& text) {
   const Json copy{{"kind", kind}, {"text", text}};
-  if (std::ranges::find(copies, copy) == copies.end()) copies.push_back(copy);
+  if (!std::ranges::contains(copies, copy)) copies.push_back(copy);
 }
 
 // The first member that was purged has kept the most.

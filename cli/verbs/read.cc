@@ -36,7 +36,7 @@ struct GetVerb final : Verb {
     if (!prefix && (limit || keys_only)) {
       return failure("--limit and --keys-only require --prefix");
     }
-    if (!prefix && std::ranges::find(keys, "") != keys.end()) return failure("the key is empty");
+    if (!prefix && std::ranges::contains(keys, "")) return failure("the key is empty");
     if (prefix && keys.size() > 1) return failure("--prefix accepts only one KEY");
     if (keys.size() > 1 && options.format == OutputFormat::kRaw) {
       return failure("-o raw prints only one value; use -o json for several keys");

@@ -28,7 +28,7 @@ struct UserFields {
     arguments
         .list("--role", "ROLE,...", "all roles of the user; '' for none",
               [this](const std::string& role) {
-                if (std::ranges::find(roles, role) == roles.end()) roles.push_back(role);
+                if (!std::ranges::contains(roles, role)) roles.push_back(role);
                 return check_existing_name(role);
               })
         .sets(sets_roles);
@@ -86,7 +86,7 @@ VerbResult print_token(const AccessAnswer& answer, const Context& context) {
   if (context.options.format == OutputFormat::kRaw) {
     context.console.out << token;
   } else {
-    show_done(answer, token, context);
+    TRY(show_done(answer, token, context));
   }
   if (context.console.out.flush()) return ExitCode::kOk;
   return std::unexpected(

@@ -148,8 +148,7 @@ FoundingReply Founding::consider(const FoundingProposal& proposal, Output& outpu
   if (std::ranges::any_of(proposal.founders, [&](auto& each) { return is_misplaced(each); })) {
     return FoundingRefused{options_.self.id.name() + " expects a server at another address"};
   }
-  const bool listed =
-      std::ranges::find(proposal.founders, options_.self) != proposal.founders.end();
+  const bool listed = std::ranges::contains(proposal.founders, options_.self);
   if (!listed || proposal.coordinator() == options_.self.id || ids_of(proposal) != seen_ids()) {
     return FoundingRefused{options_.self.id.name() + " sees " + join(seen_ids())};
   }
@@ -243,7 +242,7 @@ void Founding::take_member(const AlreadyMember& member, const std::string& addre
     output.founded = accepted_;
     return;
   }
-  const bool lists_me = std::ranges::find(member.members, options_.self.id) != member.members.end();
+  const bool lists_me = std::ranges::contains(member.members, options_.self.id);
   const std::string there = member.id.name() + " at " + address + " belongs to cluster " +
                             hex16(member.cluster_id.value());
   if (lists_me) {

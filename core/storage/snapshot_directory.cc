@@ -162,7 +162,7 @@ Result<std::optional<Bytes>> read_snapshot(SnapshotFiles& files, raft::LogPositi
   Result<Bytes> piece = files.read(name, offset, max_bytes);
   if (piece) return *std::move(piece);
   const auto names = files.list();
-  if (names && std::ranges::find(*names, name) == names->end()) return std::nullopt;
+  if (names && !std::ranges::contains(*names, name)) return std::nullopt;
   return std::unexpected(piece.error());
 }
 
@@ -204,7 +204,7 @@ Result<void> prune_snapshots(SnapshotFiles& files, std::span<const raft::LogPosi
   for (const raft::LogPosition& position : keep) newest = std::max(newest, position.index);
   bool removed_any = false;
   for (const raft::LogPosition& position : snapshots_among(names)) {
-    if (position.index > newest || std::ranges::find(keep, position) != keep.end()) continue;
+    if (position.index > newest || std::ranges::contains(keep, position)) continue;
     TRY(files.remove(snapshot_name(position)));
     removed_any = true;
   }

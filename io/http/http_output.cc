@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <ctime>
+#include <chrono>
+#include <format>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -152,13 +153,8 @@ void append_continue(HttpOutput& output) {
 }
 
 std::string date_line() {
-  const std::time_t seconds = std::time(nullptr);
-  std::tm utc{};
-  gmtime_r(&seconds, &utc);
-  std::array<char, 64> line{};
-  const std::size_t size =
-      std::strftime(line.data(), line.size(), "Date: %a, %d %b %Y %H:%M:%S GMT\r\n", &utc);
-  return {line.data(), size};
+  const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+  return std::format("Date: {:%a, %d %b %Y %T} GMT\r\n", now);
 }
 
 }  // namespace anchor::io

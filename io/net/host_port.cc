@@ -94,7 +94,7 @@ Result<std::vector<HostPort>> parse_written_addresses(std::string_view list) {
   while (true) {
     const std::size_t comma = std::min(list.find(','), list.size());
     auto address = TRY(parse_written_address(list.substr(0, comma)));
-    if (std::ranges::find(addresses, address) == addresses.end()) {
+    if (!std::ranges::contains(addresses, address)) {
       addresses.push_back(std::move(address));
     }
     list.remove_prefix(std::min(comma + 1, list.size()));

@@ -277,7 +277,7 @@ kj::Own<GateConnection> PeerTransport::take_kept(const std::string& address) {
 void PeerTransport::call_standing(const std::string& address, Duration timeout,
                                   std::function<void(Result<Standing>)> answered) {
   const auto decode = [answered = std::move(answered)](const Result<Bytes>& answer) {
-    answered(answer ? read_standing(*answer) : std::unexpected(answer.error()));
+    answered(answer.and_then(read_standing));
   };
   call(address, Bytes(), timeout, decode, ask_for_standing, /*while_shut=*/true);
 }

@@ -19,7 +19,7 @@ namespace {
 bool names_no_place(int error_number) {
   constexpr auto kSlips =
       std::to_array({EACCES, EPERM, ENOENT, ENOTDIR, ELOOP, ENAMETOOLONG, EINVAL});
-  return std::ranges::find(kSlips, error_number) != kSlips.end();
+  return std::ranges::contains(kSlips, error_number);
 }
 
 std::unexpected<DataDirectoryFailure> failed(const std::string& what, int error_number) {

@@ -43,7 +43,7 @@ Result<std::vector<RemovedFile>> SnapshotFiles::prune(std::span<const raft::LogP
   std::vector<RemovedFile> removed;
   for (const std::string& name : names) {
     const auto position = storage::parse_snapshot_name(name);
-    if (!position || std::ranges::find(keep, *position) != keep.end()) continue;
+    if (!position || std::ranges::contains(keep, *position)) continue;
     if (auto held = RemovedFile::hold(path_of(name))) removed.push_back(*std::move(held));
   }
   TRY(storage::prune_snapshots(*this, keep));

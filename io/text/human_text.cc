@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <chrono>
 #include <cmath>
-#include <ctime>
+#include <format>
 
 namespace anchor::monitor {
 namespace {
@@ -110,13 +111,7 @@ std::string version_with_commit(const std::string& version, const std::string& c
 }
 
 std::string time_text(std::chrono::sys_time<std::chrono::milliseconds> time) {
-  const std::time_t seconds = std::chrono::system_clock::to_time_t(time);
-  std::tm fields{};
-  gmtime_r(&seconds, &fields);
-  std::array<char, 24> text{};
-  const std::size_t size = std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S", &fields);
-  const auto ms = static_cast<std::uint64_t>(time.time_since_epoch().count() % 1000);
-  return std::string(text.data(), size) + "." + std::to_string(1000 + ms).substr(1) + "Z";
+  return std::format("{:%FT%T}Z", time);
 }
 
 }  // namespace anchor::monitor

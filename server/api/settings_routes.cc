@@ -33,9 +33,9 @@ std::expected<ReplicaRequest, ApiError> parse_change_settings(const io::HttpRequ
   }
   if (auto error = fields.error()) return std::unexpected(*std::move(error));
   const bool expands_values =
-      std::ranges::count(change.values, kv::SettingValue{"compression", 0}) > 0;
+      std::ranges::contains(change.values, kv::SettingValue{"compression", 0});
   const bool sets_level =
-      std::ranges::count(change.values, "feature_level", &kv::SettingValue::name) > 0;
+      std::ranges::contains(change.values, "feature_level", &kv::SettingValue::name);
   ReplicaRequest write = json_write(std::move(change));
   write.expands_values = expands_values && !forced;
   write.answer.sets_level = sets_level;

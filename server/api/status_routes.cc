@@ -49,13 +49,13 @@ constexpr std::array<std::string_view, 7> kChecks{"loop",   "leader", "log",    
 io::HttpResponse render_health(const std::vector<HealthCheck>& checks,
                                const std::vector<std::string>& excluded, raft::ClusterId cluster) {
   for (const std::string& name : excluded) {
-    if (std::ranges::find(kChecks, name) != kChecks.end()) continue;
+    if (std::ranges::contains(kChecks, name)) continue;
     return render_error(bad_parameter("unknown check " + in_quotes(name)), ErrorStyle::kJson);
   }
   io::HttpResponse response;
   std::string lines;
   for (const HealthCheck& check : checks) {
-    if (std::ranges::find(excluded, check.name) != excluded.end()) {
+    if (std::ranges::contains(excluded, check.name)) {
       lines += "[+]" + check.name + " excluded\n";
     } else if (check.failure) {
       lines += "[-]" + check.name + " " + *check.failure + "\n";

@@ -74,7 +74,7 @@ void AddressChange::send_addresses(const std::string& purpose, std::function<voi
   }
   // Also ask at --peers, since the other members may have moved as well.
   for (const std::string& peer : options_.peers) {
-    if (std::ranges::find(moving.peers, peer) == moving.peers.end() && peer != options_.advertise) {
+    if (!std::ranges::contains(moving.peers, peer) && peer != options_.advertise) {
       moving.peers.push_back(peer);
     }
   }

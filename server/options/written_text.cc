@@ -119,10 +119,10 @@ std::string lookalike(std::string_view character) {
       std::to_array<std::string_view>({"“", "”", "„", "‟", "«", "»", "‘", "’", "‚", "‛", "′", "″"});
   constexpr auto kBlanks = std::to_array<std::string_view>(
       {"\u00a0", "\u2009", "\u200b", "\u200e", "\u202f", "\u2060", "\ufeff"});
-  if (std::ranges::find(kQuotationMarks, character) != kQuotationMarks.end()) {
+  if (std::ranges::contains(kQuotationMarks, character)) {
     return "the quotation mark " + std::string(character) + " must be a plain \"";
   }
-  if (std::ranges::find(kBlanks, character) != kBlanks.end()) {
+  if (std::ranges::contains(kBlanks, character)) {
     return "an invisible character that is not a plain space";
   }
   return {};

@@ -7,10 +7,10 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <ctime>
 #include <nlohmann/json.hpp>
 
 #include "io/system/wall_clock.h"
+#include "io/text/human_text.h"
 #include "io/text/json_fields.h"
 #include "server/process/system.h"
 
@@ -122,13 +122,7 @@ std::string format_line(LogFormat format, std::string_view time, std::string_vie
 }
 
 std::string rfc3339_of(std::uint64_t unix_ms) {
-  const auto seconds = static_cast<std::time_t>(unix_ms / 1000);
-  std::tm utc{};
-  gmtime_r(&seconds, &utc);
-  std::array<char, 40> text{};
-  const std::size_t length = std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S", &utc);
-  return std::string(text.data(), length) + "." + std::to_string(1000 + unix_ms % 1000).substr(1) +
-         "Z";
+  return monitor::time_text(std::chrono::sys_days() + std::chrono::milliseconds(unix_ms));
 }
 
 void RecentEvents::add(const nlohmann::ordered_json& event) {

@@ -92,7 +92,7 @@ std::string WebOrigins::header_lines_for(const io::HttpRequest& request) const {
 }
 
 bool WebOrigins::allows(std::string_view origin) const {
-  return std::ranges::find(allowed_, normal_origin(origin)) != allowed_.end();
+  return std::ranges::contains(allowed_, normal_origin(origin));
 }
 
 // Returns whether the page comes from the host to which the browser sends the request. A name in

@@ -40,7 +40,7 @@ bool ValueComparisons::may_hold(const ItemRef& item, const Compare& compare, Wor
 }
 
 bool ValueComparisons::has_failed(const Compare& compare) const {
-  return std::ranges::find(failed_, &compare) != failed_.end();
+  return std::ranges::contains(failed_, &compare);
 }
 
 bool ValueComparisons::was_expanded(const Item& item) const {

@@ -200,7 +200,7 @@ void Cluster::follow_members(const Members& members) {
   // Copied, because `members` may belong to a node that is removed here.
   const std::vector<Member> list = members.members;
   std::erase_if(nodes_, [&](const Node& node) {
-    return !node.given && std::ranges::find(list, node.id, &Member::id) == list.end();
+    return !node.given && !std::ranges::contains(list, node.id, &Member::id);
   });
   for (const Member& member : list) {
     const auto known = std::ranges::find(nodes_, member.id, &Node::id);

@@ -44,7 +44,7 @@ const Node* vote_taker(const Cluster& cluster, const Node& voter) {
   const auto gets_vote = [&](const Node& node) {
     if (!node.answers() || node.status->no_leader.missing_votes.empty()) return false;
     const auto& missing = node.status->no_leader.missing_votes;
-    return std::ranges::find(missing, voter.id) == missing.end();
+    return !std::ranges::contains(missing, voter.id);
   };
   const auto found = std::ranges::find_if(cluster.nodes(), gets_vote);
   return found == cluster.nodes().end() ? nullptr : &*found;

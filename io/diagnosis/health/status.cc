@@ -197,7 +197,7 @@ std::string other_fields(const Json& event) {
   constexpr std::array kShown{"id", "time", "level", "node", "message"};
   std::string text;
   for (const auto& [name, value] : event.items()) {
-    if (std::ranges::find(kShown, name) != kShown.end()) continue;
+    if (std::ranges::contains(kShown, name)) continue;
     text += (text.empty() ? "" : " ") + name + "=";
     text += value.is_string() ? value.get<std::string>() : value.dump();
   }

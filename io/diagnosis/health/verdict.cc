@@ -230,9 +230,7 @@ class Examination {
   void look_at_missing() {
     Names told;
     for (const Quorum& quorum : quorums_of(cluster_)) {
-      const auto is_told = [&](const std::string& id) {
-        return std::ranges::find(told, id) != told.end();
-      };
+      const auto is_told = [&](const std::string& id) { return std::ranges::contains(told, id); };
       const bool repeats = std::ranges::all_of(quorum.missing, is_told);
       if (repeats && quorum.tolerates() >= 0) continue;
       look_at_missing_of(quorum, repeats);

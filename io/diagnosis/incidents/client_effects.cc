@@ -104,7 +104,7 @@ Span joining_time(const MemberPast& member) {
 Ms length_of(const std::vector<Effect>& effects, std::initializer_list<Effect::Kind> kinds) {
   std::vector<Span> spans;
   for (const Effect& effect : effects) {
-    if (std::ranges::find(kinds, effect.kind) != kinds.end()) spans.push_back(effect.span);
+    if (std::ranges::contains(kinds, effect.kind)) spans.push_back(effect.span);
   }
   return Spans(std::move(spans)).length_in({-4 * kNever, 4 * kNever});
 }

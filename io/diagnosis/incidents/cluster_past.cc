@@ -273,7 +273,7 @@ std::uint64_t ClusterPast::peak(Figure figure, Span time) const {
 }
 
 bool has_name(const Names& names, const std::string& name) {
-  return std::ranges::find(names, name) != names.end();
+  return std::ranges::contains(names, name);
 }
 
 void add_name(Names& names, const std::string& name) {

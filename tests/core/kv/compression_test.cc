@@ -128,7 +128,7 @@ TEST_F(CompressedValues, ExpansionForComparisonsRunsInSlices) {
   constexpr std::size_t kSize = 16'000;
   for (char key = 'a'; key < 'k'; ++key) apply(json_put({key}, 1, kSize));
   std::vector of_keys(10, value_is(CompareOperator::kGreater, Bytes()));
-  for (char key = 'a'; Compare & compare : of_keys) compare.key = key++;
+  for (char key = 'a'; Compare& compare : of_keys) compare.key = key++;
   const Compare of_range = value_is(CompareOperator::kGreater, Bytes(), KeyRange());
   for (const std::vector<Compare>& compares : {of_keys, std::vector(1, of_range)}) {
     const Transaction transaction{compares, {GetOperation{KeyRange::of_key("b")}}, {}};
