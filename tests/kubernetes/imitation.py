@@ -195,11 +195,12 @@ class Pod:
         shell(
             f"""mount --mkdir -t tmpfs -o mode=755 tmpfs {self.root}
             cd {self.root}
-            for each in bin lib lib64 usr dev proc; do
+            for each in bin lib lib64 opt usr dev proc; do
               [ ! -e /$each ] || mount --mkdir --bind -o ro /$each $each
             done
             mount --bind -o ro {IMAGE} usr/local/bin
             mkdir etc
+            [ ! -e /etc/ld.so.cache ] || cp /etc/ld.so.cache etc
             printf '127.0.0.1 localhost\n::1 localhost\n' >etc/hosts
             echo 'hosts: files dns' >etc/nsswitch.conf
             echo 'nameserver {self.namespace.gateway}' >etc/resolv.conf
