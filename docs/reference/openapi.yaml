@@ -2780,7 +2780,7 @@ components:
       content:
         application/json:
           schema:
-            oneOf:
+            anyOf:
               - $ref: '#/components/schemas/AdminError'
               - $ref: '#/components/schemas/Error'
         text/plain:
@@ -3021,7 +3021,7 @@ components:
       content:
         application/json:
           schema:
-            oneOf:
+            anyOf:
               - $ref: '#/components/schemas/AdminError'
               - $ref: '#/components/schemas/Error'
         text/plain:
