@@ -18,7 +18,7 @@ const STORY = [
   `# First \`n1\` is elected. ${MARKUP}`,
   'elect n1',
   `put k ${MARKUP}`,
-  'expect n5 commit 3',
+  'expect n5 commit 4',
   '# Then it is cut off.',
   'cut n1,n2 from others',
   'put k blue at n1 timeout 100ms',
@@ -57,7 +57,7 @@ test('the player tells a story, and shows each comment before its step acts', as
   await shows(page, '#narration', 'Then it is cut off.');
   await shows(page, '#actors .leader', 'n1term 2leader');
   await shows(page, '#calls', `at n1 put k ${MARKUP} ok at revision 2`);
-  await shows(page, '#logs tr:last-child .committed', '1\n2\n2');
+  await shows(page, '#logs tr:last-child .committed', '1\n1\n2\n2');
   await shows(page, '#cut', '');
   await press(page, 'Step forward');
   await shows(page, '#cut', 'n1, n2 cut from n3, n4, n5');
@@ -82,14 +82,14 @@ test('the player tells a story, and shows each comment before its step acts', as
 test('the player steps through messages, losses and answers in their order', async (context) => {
   const page = await openReport(context, STORY);
   const steps = await stepThrough(page, '#actors :is(.message, .client)');
-  const order = [/pre-vote\?/, /pre-vote: yes/, /(^|,)vote\?/, /(^|,)vote: yes/, /append #3/];
+  const order = [/pre-vote\?/, /pre-vote: yes/, /(^|,)vote\?/, /(^|,)vote: yes/, /append #4/];
   let seen = 0;
-  for (const pattern of [...order, /accept #3/, /ok at revision 2/, /put k blue/, /unknown/]) {
+  for (const pattern of [...order, /accept #4/, /ok at revision 2/, /put k blue/, /unknown/]) {
     seen = steps.findIndex((text, i) => i >= seen && pattern.test(text));
     assert(seen >= 0, `${pattern} is missing or early in: ${steps.join(' | ')}`);
   }
   await page.keyboard.press('Home');
-  assert((await stepThrough(page, '#actors .lost')).includes('append #4,append #4,append #4'));
+  assert((await stepThrough(page, '#actors .lost')).includes('append #5,append #5,append #5'));
 });
 
 test('the player plays at its speed, and shares its time with the diagram', async (context) => {

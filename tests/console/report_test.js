@@ -76,7 +76,7 @@ test('the report shows a violation with its causes, and searches its events', as
   await shows(page, '#headline', /^A new leader could be elected/);
   await shows(page, SELECTED, /A new leader could be elected/);
   await shows(page, '#events .unrelated', /asks n1: put lost v/);
-  await shows(page, '#logs', /n1 leader1222n2 pre-candidate122/);
+  await shows(page, '#logs', /n1 leader11222n2 pre-candidate1122/);
   await assertAccessible(page);
 
   await page.getByRole('searchbox').fill('ASKS img');
@@ -84,7 +84,7 @@ test('the report shows a violation with its causes, and searches its events', as
   await press(page, 'Next match');
   await shows(page, SELECTED, new RegExp(`Client 1 asks n1: put ${markup} v$`));
   await shows(page, CURRENT_STEP, `put ${markup} v ok`);
-  await shows(page, '#logs', /n1 leader12n2/);
+  await shows(page, '#logs', /n1 leader112n2/);
   await page.getByRole('slider', { name: 'Time' }).fill('0');
   await shows(page, '#time', '0.000000s');
   await page.locator(SELECTED).press('ArrowRight');
