@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes lessons.gif, the README's moving picture. Needs chromium, nodejs, npm, ffmpeg and
+# Makes lessons.gif, the README's moving picture. Needs chromium, Node.js 26, ffmpeg and
 # fonts-inter, and anchor-sim in the build directory.
 #
 #   docs/lessons_picture.sh build

@@ -19,7 +19,7 @@ let prefix = '';
 let flat = false;
 /** Where the pages after the first begin, up to the current one. @type {string[]} */
 let cursors = [];
-/** Null until the current page is read. @type {Awaited<ReturnType<listKeys>> | null} */
+/** Null until the current page is read. @type {Awaited<ReturnType<typeof listKeys>> | null} */
 let page = null;
 let polling = new AbortController();
 let typing = 0;
@@ -143,7 +143,7 @@ function entries() {
   return [...keys, ...folders].sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-/** @param {ReturnType<entries>} shown */
+/** @param {ReturnType<typeof entries>} shown */
 function showEntries(shown) {
   const selected = currentRoute().key;
   const above = flat ? 0 : folderOf(prefix).length;

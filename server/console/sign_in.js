@@ -55,7 +55,7 @@ const headerOf = (credentials) => ('token' in credentials
   ? `Bearer ${fromText(credentials.token)}`
   : `Basic ${btoa(fromText(`${credentials.user}:${credentials.password}`))}`);
 
-/** @param {Parameters<headerOf>[0]} credentials */
+/** @param {Parameters<typeof headerOf>[0]} credentials */
 function useCredentials(credentials) {
   authorize(headerOf(credentials));
   hasCredentials = true;

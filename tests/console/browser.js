@@ -1,6 +1,5 @@
 // Opens the console in Chromium, and checks what must hold on every page.
 import assert from 'node:assert/strict';
-import { fileURLToPath } from 'node:url';
 import axe from 'axe-core';
 import { chromium } from 'playwright-core';
 import { eventually, PATIENCE_MS, run } from './servers.js';
@@ -11,7 +10,7 @@ await run('which', ['chromium']).catch(() => {
   throw new Error('chromium is not in PATH; install the Debian package chromium');
 });
 export const browser = await chromium.launch({
-  executablePath: fileURLToPath(new URL('chromium.sh', import.meta.url)),
+  executablePath: `${import.meta.dirname}/chromium.sh`,
   args: ['--disable-gpu', '--disable-lcd-text', '--no-proxy-server'],
 });
 

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { assertAccessible, follow, press, shows } from './browser.js';
 import { assertFitsWindow, openPage, openReport, openReportOf } from './reports.js';
 import { program, run, scratch } from './servers.js';
@@ -229,8 +228,8 @@ test('the player shows expiring timeouts, a repair and the voters', async (conte
 });
 
 test('the player shows two leaders that both believe in their leases', async (context) => {
-  const lesson = new URL('../../sim/lessons/8-drifting-clocks.trace', import.meta.url);
-  const page = await openReportOf(context, [fileURLToPath(lesson)]);
+  const lesson = join(import.meta.dirname, '../../sim/lessons/8-drifting-clocks.trace');
+  const page = await openReportOf(context, [lesson]);
   await shows(page, '#lease-key', 'has a lease');
   await shows(page, '#actors .server:has(.lease) b', /^n1\nn[23]$/);
   await assertAccessible(page);

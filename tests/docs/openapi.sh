@@ -9,11 +9,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-# The newest major versions that run on the Node.js of Debian 12.
-readonly validator=@redocly/cli@1.34.5
-readonly client_packages=(
-  openapi-typescript@7.4.4 openapi-fetch@0.13.4 typescript@5.6.3 @types/node@18.19.64
-)
+readonly validator=@redocly/cli@2.98.0 generator=openapi-typescript@7.13.0
+readonly client_packages=(openapi-fetch@0.17.0 typescript@7.1.2 @types/node@26.6.13)
 
 export REDOCLY_TELEMETRY=off REDOCLY_SUPPRESS_UPDATE_NOTICE=true
 # Skips the rule against trailing slashes, because `/kv/` is the path of requests for many keys.
@@ -24,7 +21,8 @@ trap 'rm -rf "$directory"' EXIT
 trap 'exit 1' INT TERM HUP
 echo '{"type": "module"}' > "$directory/package.json"
 npm install --prefix "$directory" --silent --no-fund --no-audit "${client_packages[@]}"
-"$directory/node_modules/.bin/openapi-typescript" docs/reference/openapi.yaml -o "$directory/api.ts"
+# The generator needs TypeScript 5, so it is installed apart from the client.
+npx --yes "$generator" docs/reference/openapi.yaml -o "$directory/api.ts"
 cp tests/docs/openapi_client.ts "$directory/client.ts"
 
 # Writes the transactions of the successful examples as constants, so that the compiler
@@ -37,13 +35,12 @@ for (const [, command, answer] of text.matchAll(/^\$ (curl [^$]*?\/txn[^$]*?)\n(
   const body = command.match(/-d '(\{[^']*\})'/);
   if (body && !answer.startsWith('{"error"')) bodies.push(body[1]);
 }
-console.log('import type { components } from "./api.js";');
+console.log('import type { components } from "./api.ts";');
 console.log('export const transactions: components["schemas"]["Transaction"][] = [');
 console.log(bodies.join(",\n") + "];");
 END
 
 (cd "$directory" && node_modules/.bin/tsc --strict --exactOptionalPropertyTypes --skipLibCheck \
-  --target es2022 --module nodenext --outDir compiled client.ts)
-export CLIENT=$directory/compiled/client.js
-cp "$directory/package.json" "$directory/compiled/"
+  --module nodenext --types node --allowImportingTsExtensions --noEmit client.ts)
+export CLIENT=$directory/client.ts
 tests/docs/http_api.sh "${1:-build}" tests/docs/openapi_client.md

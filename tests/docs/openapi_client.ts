@@ -3,8 +3,8 @@
 // server.
 import assert from "node:assert/strict";
 import createClient from "openapi-fetch";
-import type { components, paths } from "./api.js";
-import { transactions } from "./manual.js";
+import type { components, paths } from "./api.ts";
+import { transactions } from "./manual.ts";
 
 const client = createClient<paths>({ baseUrl: process.argv[2] });
 // Values are sent unchanged, not as JSON.

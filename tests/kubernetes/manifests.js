@@ -1,7 +1,6 @@
 // Renders the manifests, and checks them against Kubernetes' schemas.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { fileURLToPath } from "node:url";
 import { Deployment } from "kubernetes-models/apps/v1/Deployment";
 import { StatefulSet } from "kubernetes-models/apps/v1/StatefulSet";
 import { CronJob } from "kubernetes-models/batch/v1/CronJob";
@@ -9,7 +8,7 @@ import { PodDisruptionBudget } from "kubernetes-models/policy/v1/PodDisruptionBu
 import { Service } from "kubernetes-models/v1/Service";
 import { parseAllDocuments } from "yaml";
 
-const SOURCES = fileURLToPath(new URL("../..", import.meta.url));
+const SOURCES = `${import.meta.dirname}/../..`;
 export const OVERLAYS = `${SOURCES}/server/deploy/kubernetes/overlays`;
 
 export const VERSION = execFileSync(`${SOURCES}/.dev/version.sh`).toString().trim();

@@ -9,10 +9,11 @@ programs=$(realpath "${1:?usage: $0 DIRECTORY_WITH_PROGRAMS [PATTERN]}")
 export PATH=$PATH:/usr/sbin KUBECONFIG=/dev/null
 cd "$(dirname "$0")"
 
-for tool in kubectl:kubernetes-client dnsmasq:dnsmasq-base ip:iproute2 node:nodejs; do
+for tool in kubectl:kubernetes-client dnsmasq:dnsmasq-base ip:iproute2; do
   command -v "${tool%:*}" >/dev/null ||
     { echo "${tool%:*} is missing: install the package ${tool#*:}" >&2; exit 1; }
 done
+command -v node >/dev/null || { echo "node is missing: install Node.js 26" >&2; exit 1; }
 [[ -d node_modules ]] ||
   { echo "npm's packages are missing; ./dev check manifests installs them" >&2; exit 1; }
 

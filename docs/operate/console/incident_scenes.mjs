@@ -2,7 +2,6 @@
 // runs this script.
 import { spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { browser } from '../../../tests/console/browser.js';
 import { eventually, openCluster, program, scratch } from '../../../tests/console/servers.js';
 
@@ -12,7 +11,7 @@ const page = await browser.newPage({ viewport: { width: 1280, height: 720 } });
 
 /** @param {string} name */
 const photograph = (name) =>
-  page.screenshot({ path: fileURLToPath(new URL(name, import.meta.url)), fullPage: true });
+  page.screenshot({ path: `${import.meta.dirname}/${name}`, fullPage: true });
 
 async function causeIncidents() {
   const leader = Number.parseInt(await tell('pids'));

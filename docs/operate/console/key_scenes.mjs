@@ -1,7 +1,6 @@
 // Fills a cluster with settings, locks and objects like those of Kubernetes, and takes the pictures
 // of keys and leases for docs/operate/console.md. pictures.sh runs this script.
 import { readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { browser, shows } from '../../../tests/console/browser.js';
 import { kubernetesValue, message } from '../../../tests/console/kubernetes_values.js';
 import { eventually, openCluster } from '../../../tests/console/servers.js';
@@ -15,7 +14,7 @@ const { servers: [n1], tell, close } = await openCluster(3);
 const page = await browser.newPage({ viewport: { width: 1280, height: 720 } });
 
 /** @param {string} name */
-const here = (name) => fileURLToPath(new URL(name, import.meta.url));
+const here = (name) => `${import.meta.dirname}/${name}`;
 
 /** @param {string} name @param {string} fragment @param {Record<string, RegExp>} texts */
 async function photograph(name, fragment, texts) {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes the pictures of console.md and incidents.md. Needs chromium, nodejs, npm, pngquant,
+# Makes the pictures of console.md and incidents.md. Needs chromium, Node.js 26, pngquant,
 # fonts-inter and fonts-dejavu-core, and in the build directory anchorctl and launcher.
 #
 #   docs/operate/console/pictures.sh build

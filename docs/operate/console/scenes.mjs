@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { browser } from '../../../tests/console/browser.js';
 import { eventually, openCluster, program } from '../../../tests/console/servers.js';
 
@@ -12,14 +11,11 @@ const CONSOLE = { width: 1280, height: 900 };
 const { servers: [n1, n2, n3], tell, close } = await openCluster(3, '--slow-disk');
 const page = await browser.newPage({ viewport: CONSOLE, reducedMotion: 'reduce' });
 
-/** @param {string} name */
-const here = (name) => fileURLToPath(new URL(name, import.meta.url));
-
 /** Takes a picture when the page matches `says`. @param {string} name @param {RegExp} says */
 function photograph(name, says) {
   return eventually(async () => {
     assert.match(await page.innerText('#main'), says);
-    await page.screenshot({ path: here(`${name}.png`), fullPage: true });
+    await page.screenshot({ path: `${import.meta.dirname}/${name}.png`, fullPage: true });
     assert.match(await page.innerText('#main'), says);
   });
 }
