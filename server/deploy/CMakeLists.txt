@@ -3,7 +3,30 @@ include(GNUInstallDirs)
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME runtime)
 set(share ${CMAKE_INSTALL_DATADIR})
 
-install(TARGETS anchor anchorctl anchor-sim)
+set(programs anchor anchorctl anchor-sim)
+install(TARGETS ${programs})
+# Debug files are found by this id. Not every compiler asks for one.
+foreach(program ${programs})
+  target_link_options(${program} PRIVATE LINKER:--build-id)
+endforeach()
+
+# The system's libstdc++ and libgcc_s may be older than the compiler, so the programs take the
+# compiler's along. With INSTALL_RPATH, those in the build directory would search the current one.
+if(NOT ANCHOR_STATIC)
+  foreach(program ${programs})
+    target_link_options(${program} PRIVATE LINKER:--enable-new-dtags,-rpath,$ORIGIN/../lib/anchor)
+  endforeach()
+  foreach(library libgcc_s.so.1 libstdc++.so.6)
+    execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=${library}
+      OUTPUT_VARIABLE file OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+    file(REAL_PATH ${file} file)
+    install(FILES ${file} DESTINATION lib/anchor RENAME ${library})
+  endforeach()
+  execute_process(COMMAND ${CMAKE_CXX_COMPILER} --version OUTPUT_VARIABLE compiler)
+  string(REGEX MATCH "[^\n]*" compiler "${compiler}")
+  configure_file(gcc-libraries.txt.in gcc-libraries.txt @ONLY)
+  install(FILES ${CMAKE_CURRENT_BINARY_DIR}/gcc-libraries.txt TYPE DOC)
+endif()
 
 set(manuals ${CMAKE_CURRENT_BINARY_DIR}/manuals)
 add_custom_command(OUTPUT ${manuals}/anchorctl.fish

@@ -30,7 +30,7 @@ anchor ($version) $suite; urgency=medium
 END
 
 if ! BUILD_DIRECTORY=$build DEB_RULES_REQUIRES_ROOT=no debian/rules binary >../log 2>&1; then
-  cat ../log >&2
+  grep -v '^-- Installing' ../log >&2
   echo "cannot make the package; ./dev package installs and builds what it needs" >&2
   exit 1
 fi

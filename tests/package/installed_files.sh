@@ -9,6 +9,13 @@ prefix="$work/a prefix"
 quietly cmake --install "$1" --prefix "$prefix" --component runtime
 export PATH=$prefix/bin:$PATH MANPATH=$prefix/share/man LC_ALL=C.UTF-8 HOME=$work
 
+step "the programs load the compiler's libraries from the prefix"
+for program in "$prefix"/bin/*; do
+  for library in libgcc_s.so.1 libstdc++.so.6; do
+    prints "*$library => $prefix/bin/../lib/anchor/*" env -u LD_LIBRARY_PATH ldd "$program"
+  done
+done
+
 step "the unit"
 unit=$prefix/lib/systemd/system/anchor.service
 quietly grep -F "ExecStart=\"$prefix/bin/anchor\"" "$unit"

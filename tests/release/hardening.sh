@@ -17,7 +17,7 @@ lacks() {
 check_headers() {
   prints '*FLAGS_1*PIE*' readelf --dynamic "$1"
   prints '*FLAGS*NOW*' readelf --dynamic "$1"
-  lacks 'TEXTREL|RPATH|RUNPATH' readelf --dynamic "$1"
+  lacks 'TEXTREL|RPATH' readelf --dynamic "$1"
   prints '*GNU_STACK*' readelf --segments "$1"
   prints '*GNU_RELRO*' readelf --segments "$1"
   lacks ' RWE ' readelf --segments --wide "$1"
@@ -57,7 +57,7 @@ for architecture in "${architectures[@]}"; do
     step "$name for $architecture"
     program=$work/$architecture/bin/$name
     check_headers "$program"
-    lacks 'INTERP|NEEDED' readelf --segments --dynamic "$program"
+    lacks 'INTERP|NEEDED|RUNPATH' readelf --segments --dynamic "$program"
     check_debug_file "$program"
     prints 'protector fortified' checks_in_own_code "$program"
   done
@@ -70,6 +70,8 @@ for debian in 12 13; do
   for name in "${programs[@]}"; do
     program=$work/$debian/usr/bin/$name
     check_headers "$program"
+    # shellcheck disable=SC2016
+    prints '*runpath: \[$ORIGIN/../lib/anchor\]*' readelf --dynamic "$program"
     prints '*__stack_chk_fail*' readelf --dyn-syms --wide "$program"
     prints '*_chk@*' readelf --dyn-syms --wide "$program"
     id=$(build_id "$program")
