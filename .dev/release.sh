@@ -2,6 +2,15 @@
 # Packages, releases, and the tests on other systems. The last two build the current commit in clean
 # Debian roots.
 
+# require_micromamba fail|skip
+require_micromamba() {
+  MAMBA_EXE=$(type -P micromamba) ||
+    "$1" "GCC and CMake for the clean roots come from conda-forge: install micromamba"
+}
+
+# sudo has a PATH of its own.
+as_root_with_micromamba() { as_root env MAMBA_EXE="$MAMBA_EXE" "$@"; }
+
 build_package() {
   install_missing debhelper
   build release anchor_manuals
@@ -16,6 +25,7 @@ cmd_package() {
 
 check_package() {
   (($# <= 1)) || fail_usage "package: the only argument is the earlier release"
+  require_micromamba skip
   build_package
   install_missing debootstrap iproute2 jq procps systemd-container
   install_for_earlier_releases
@@ -23,7 +33,7 @@ check_package() {
   local released
   released=$(tests/compat/released.sh "$@")
   as_root tests/package/run.sh build "$released"
-  as_root tests/client/run.sh build --clean-root "$released"
+  as_root_with_micromamba tests/client/run.sh build --clean-root "$released"
 }
 
 require_clean_commit() {
@@ -50,8 +60,9 @@ require_current_release() {
 
 build_release() {
   require_clean_commit release
+  require_micromamba fail
   install_missing debootstrap git
-  as_root server/deploy/release/make.sh
+  as_root_with_micromamba server/deploy/release/make.sh
 }
 
 cmd_release() {
@@ -77,17 +88,16 @@ check_platforms() {
       fail_usage "platforms: expected debian-13, arm64 or newest-libraries"
   done
   require_clean_commit platforms
+  require_micromamba skip
   install_missing debootstrap git
   for part in "${parts[@]}"; do
     case $part in
-      debian-13) as_root tests/platforms/debian_13.sh ;;
+      debian-13) as_root_with_micromamba tests/platforms/debian_13.sh ;;
       arm64)
         build release launcher
-        as_root tests/platforms/arm64.sh
+        as_root_with_micromamba tests/platforms/arm64.sh
         ;;
       newest-libraries)
-        command -v micromamba >/dev/null ||
-          skip "the newest libraries come from conda-forge: install micromamba"
         build release anchor anchorctl anchor-sim launcher
         tests/platforms/newest_libraries.sh build/newest
         ;;

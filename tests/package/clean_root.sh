@@ -3,8 +3,8 @@
 #
 #   require_root
 #   new_root bookworm "$work/root"
-#   install_in_root "$work/root" g++ cmake
-#   in_root "$work/root" cmake --version
+#   install_in_root "$work/root" curl
+#   in_root "$work/root" curl --version
 #
 # A root is a plain directory. Mounts and processes end with each command, so rm -r deletes it.
 
@@ -78,4 +78,10 @@ in_root() {
 install_in_root() {
   in_root "$1" apt-get update -qq &&
     in_root "$1" apt-get install -y -qq --no-install-recommends -o Dpkg::Use-Pty=0 "${@:2}"
+}
+
+# install_toolchain_in_root ROOT: adds GCC and CMake, with what any compiler needs of Debian.
+install_toolchain_in_root() {
+  "$(dirname "${BASH_SOURCE[0]}")/../../server/deploy/release/install_toolchain.sh" amd64 "$1" &&
+    install_in_root "$1" binutils libc6-dev
 }

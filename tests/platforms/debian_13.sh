@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Follows the README in a new Debian 13 with a clone of the current commit: ./dev run, a write and a
-# read, and ./dev test. Needs root. Only the compiler's cache is kept between runs.
+# Follows the README in a new Debian 13 with GCC, CMake and a clone of the current commit: ./dev
+# run, a write and a read, and ./dev test. Needs root. Only the compiler's cache is kept between
+# runs.
 set -euo pipefail
 # shellcheck source=../../server/deploy/release/builders.sh
 source "$(dirname "$0")/../../server/deploy/release/builders.sh"
@@ -8,6 +9,7 @@ root=$roots/fresh-trixie
 rm -rf "$root"
 trap 'rm -rf "$root"' EXIT
 new_updated_root trixie "$root"
+install_toolchain_in_root "$root"
 check_out "$root"
 
 # shellcheck disable=SC2016

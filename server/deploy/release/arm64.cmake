@@ -1,5 +1,5 @@
-# Builds for arm64 on a Debian system with crossbuild-essential-arm64 and that architecture's
-# libraries.
+# Builds for arm64 on a Debian system that install_packages.sh and install_toolchain.sh have
+# prepared.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
 set(CMAKE_C_COMPILER aarch64-linux-gnu-gcc)

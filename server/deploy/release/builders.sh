@@ -56,7 +56,7 @@ new_updated_root() {
 }
 
 # prepare_builder SUITE ARCHITECTURE: sets $builder to a root with the current commit, and with the
-# newest packages of the suite that build it for this architecture.
+# toolchain and the newest packages of the suite that build it for this architecture.
 prepare_builder() {
   builder=$roots/builder-$1-$2
   if [[ ! -d $builder ]]; then
@@ -67,5 +67,6 @@ prepare_builder() {
   check_out "$builder"
   # An updated package's files may be older than the last build, so Ninja would not notice them.
   rm -rf "$builder/anchor/build"
+  "$builder/anchor/server/deploy/release/install_toolchain.sh" "$2" "$builder"
   in_builder "$builder" server/deploy/release/install_packages.sh "$2"
 }

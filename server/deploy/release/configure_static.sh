@@ -8,8 +8,11 @@ readonly libraries=/opt/static-libraries
 toolchain=()
 [[ $1 == "$(dpkg --print-architecture)" ]] || toolchain=(--toolchain "$here/$1.cmake")
 "$here/static_libraries.sh" $libraries "$triplet" "${toolchain[@]}"
-# A cross compiler would prefer its own copy of glibc, which gets no security updates.
-directories="-L$libraries -B/usr/lib/$triplet/"
+# The compiler's libraries refer to glibc's functions for threads by weak symbols, for which the
+# linker takes nothing from an archive.
+threads=$(for archive in libgcc_eh.a libstdc++.a; do
+  "$triplet-nm" --quiet "$("$triplet-g++" -print-file-name=$archive)"
+done | awk '$1 == "w" && $2 ~ /^(pthread|sched)_/ && !seen[$2]++ { printf " -u %s", $2 }')
 PKG_CONFIG_PATH=$libraries cmake --preset release --fresh -Wno-unused-cli "${toolchain[@]}" \
   -DANCHOR_STATIC=ON -DANCHOR_LINE_NUMBERS=ON -DBUILD_TESTING=OFF \
-  -DCMAKE_EXE_LINKER_FLAGS="$directories" "${@:2}" >/dev/null
+  -DCMAKE_EXE_LINKER_FLAGS="-L$libraries$threads" "${@:2}" >/dev/null

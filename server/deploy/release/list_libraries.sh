@@ -4,6 +4,7 @@
 # archive that libraries.txt lacks, or another glibc than the listed one.
 set -euo pipefail
 readonly architecture=$1 licences=$2
+triplet=$(dpkg-architecture --host-arch "$architecture" --query DEB_HOST_GNU_TYPE 2>/dev/null)
 table=$(grep -v '^#' "$(dirname "$0")/libraries.txt")
 
 archives=$(ninja -C build -t deps anchor anchorctl anchor-sim | sed -nE 's|^ *(/.*\.a)$|\1|p')
@@ -22,22 +23,25 @@ fi
 
 cat <<END
 The programs of anchor $(.dev/version.sh) in the archives and images contain these libraries.
-A line has the library, its source package in Debian 13, the version and the licence. The copyright
-notices and licences are in share/doc/anchor/libraries. To link a program with a changed library,
-build anchor's sources as the manual's page "Making a release" describes.
+A line has the library, its source package in Debian 13, the version and the licence. Only libgcc
+and libstdc++ are not Debian's, but from conda-forge's GCC. The copyright notices and licences are
+in share/doc/anchor/libraries. To link a program with a changed library, build anchor's sources as
+the manual's page "Making a release" describes.
 
 END
 mkdir -p "$licences"
 while read -r package licence _; do
-  # Packages of headers and of the compiler may be installed for another architecture only.
-  for installed in "$package:$architecture" "$package-$architecture-cross" "$package"; do
+  if [[ $package == libgcc || $package == libstdc++ ]]; then
+    # Debian's own libstdc++ has the notices of GCC.
+    installed=libstdc++6 name=gcc version=$("$triplet-g++" -dumpfullversion)
+  else
+    # Packages of headers are installed for no particular architecture.
+    installed=$package:$architecture
     status=$(dpkg-query --show --showformat '${db:Status-Status}' "$installed" 2>/dev/null) || true
-    [[ $status != installed ]] || break
-  done
-  read -r name version < <(dpkg-query --show --showformat '${source:Package} ${source:Version}\n' \
-    "$installed")
-  # The version of a cross compiler's source package counts only its packaging.
-  [[ $name != *-cross ]] || version=$(dpkg-query --show --showformat '${Version}' "$installed")
+    [[ $status == installed ]] || installed=$package
+    read -r name version < <(dpkg-query --show \
+      --showformat '${source:Package} ${source:Version}\n' "$installed")
+  fi
   cp "/usr/share/doc/${installed%:*}/copyright" "$licences/$name"
   printf '%-21s %-15s %-33s %s\n' "${package%-dev}" "$name" "$version" "${licence/+/ WITH }"
 done <<<"$table"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds all files of a release from the current commit, and replaces build/release by them. Needs
-# root and an amd64 machine.
+# root, micromamba and an amd64 machine.
 set -euo pipefail
 umask 022
 # shellcheck source=builders.sh
@@ -18,28 +18,26 @@ collect() {
   mv "$builder"/out/* "$files"
 }
 
-# make_package PRESET
 make_package() {
-  in_builder "$builder" cmake --preset "$1" --fresh -Wno-unused-cli -DBUILD_TESTING=OFF \
+  in_builder "$builder" cmake --preset release --fresh -Wno-unused-cli -DBUILD_TESTING=OFF \
     -DANCHOR_LINE_NUMBERS=ON >/dev/null
   in_builder "$builder" ninja -C build anchor_manuals
   collect DEB_BUILD_OPTIONS= server/deploy/build_deb.sh build /out
 }
 
+echo "=== Debian 12"
+prepare_builder bookworm amd64
+make_package
+
 echo "=== Debian 13, and the archive for amd64"
 prepare_builder trixie amd64
-make_package release
+make_package
 collect server/deploy/release/archive.sh amd64 /out
 collect server/deploy/helm/package.sh /out
 
 echo "=== the archive for arm64"
 prepare_builder trixie arm64
 collect server/deploy/release/archive.sh arm64 /out
-
-echo "=== Debian 12"
-prepare_builder bookworm amd64
-# CI keeps the build with this compiler free of warnings.
-make_package ci
 
 cd "$files"
 # A line that differs between the architectures appears twice.

@@ -21,10 +21,11 @@ with_cmake() {
   find out -name '*.a' -exec cp {} "$target" ';'
 }
 
+# Its project asks for the behaviour of a CMake before 3.5, which CMake 4 no longer has.
 build_civetweb() {
   with_cmake 'civetweb-c-library civetweb-cpp' -DCIVETWEB_ENABLE_{CXX,IPV6}=ON \
     -DCIVETWEB_{BUILD_TESTING,ENABLE_SSL,ENABLE_ASAN,ENABLE_SERVER_EXECUTABLE}=OFF \
-    -DCIVETWEB_{DISABLE_CGI,SERVE_NO_FILES}=ON
+    -DCIVETWEB_{DISABLE_CGI,SERVE_NO_FILES}=ON -DCMAKE_POLICY_VERSION_MINIMUM=3.5
 }
 
 # Debian's archive needs GSSAPI, of which no archive exists. anchor needs only HTTP.
@@ -64,7 +65,7 @@ for package in libcivetweb-dev libcurl4-openssl-dev libfmt-dev prometheus-cpp-de
   libspdlog-dev libtomlplusplus-dev; do
   read -r name version < <(dpkg-query --show --showformat '${source:Package} ${source:Version}\n' \
     "$package:$architecture")
-  recipe="$version $flags $(declare -f with_cmake "build_$name")"
+  recipe="$version $("$triplet-gcc" --version) $flags $(declare -f with_cmake "build_$name")"
   recipe=${recipe//$work/}
   [[ $(cat "$target/$name.recipe" 2>/dev/null) != "$recipe" ]] || continue
   echo "building $name $version"
