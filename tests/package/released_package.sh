@@ -19,4 +19,6 @@ install "$server" "$build/anchor"
 install "${server}ctl" "$build/anchorctl"
 install "$simulator" "$build/anchor-sim"
 quietly "$sources/server/deploy/manuals/generate.sh" "$build" "$build/server/deploy/manuals"
-"$sources/server/deploy/build_deb.sh" "$build" "$output"
+# The package must depend on Debian's libstdc++, even if this machine prefers a newer one.
+LD_LIBRARY_PATH=/usr/lib/$(dpkg-architecture --query DEB_HOST_MULTIARCH) \
+  "$sources/server/deploy/build_deb.sh" "$build" "$output"
