@@ -5,8 +5,8 @@
 #   tests/client/run.sh BUILD [--clean-root] [OTHER-SERVER...]
 #
 # BUILD has the built programs and the library to install. With --clean-root, the library and the
-# examples are built and run in a new Debian root with only the manual's packages. The examples also
-# run against each OTHER-SERVER, such as a released version.
+# examples are built and run in a new Debian root with only GCC, CMake and the manual's packages.
+# The examples also run against each OTHER-SERVER, such as a released version.
 set -euo pipefail
 
 build=$(realpath "${1:?usage: run.sh BUILD [--clean-root] [OTHER-SERVER...]}")
@@ -72,6 +72,7 @@ if [[ ${1:-} == --clean-root ]]; then
   new_root bookworm "$root"
   shift
   read -ra packages < <(manual sh | sed -n 's/^apt-get install //p')
+  quietly install_toolchain_in_root "$root"
   quietly install_in_root "$root" "${packages[@]}"
 fi
 
