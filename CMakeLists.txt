@@ -69,7 +69,8 @@ endif()
 set(launcher env GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
 set(huge_pages ${PROJECT_BINARY_DIR}/huge_pages.so)
 # LD_PRELOAD cannot name a path with a space or a colon.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_CROSSCOMPILING AND NOT huge_pages MATCHES "[ :]")
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_CROSSCOMPILING
+    AND NOT huge_pages MATCHES "[ :]")
   execute_process(RESULT_VARIABLE failed ERROR_QUIET COMMAND
     ${CMAKE_C_COMPILER} -shared -fPIC -o ${huge_pages} ${PROJECT_SOURCE_DIR}/.dev/huge_pages.c)
   if(NOT failed)
@@ -95,6 +96,8 @@ if(ANCHOR_HARDEN AND NOT CMAKE_BUILD_TYPE STREQUAL Debug AND NOT ANCHOR_SANITIZE
   add_compile_options("SHELL:-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2")
   add_link_options(LINKER:-z,relro,-z,now)
 endif()
+include(cli/library/steady_waits.cmake)
+add_compile_definitions(${anchor_steady_waits})
 # Makes the object files independent of the checkout's path.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
 

@@ -9,6 +9,7 @@ if(NOT TARGET nlohmann_json::nlohmann_json)
   find_package(nlohmann_json 3.11 REQUIRED)
 endif()
 find_package(Threads REQUIRED)
+include(steady_waits.cmake)
 
 # The typed interface. Tests link it with anchor_cli, which has the shared sources too.
 add_library(anchor_client_api OBJECT
@@ -31,6 +32,7 @@ add_library(anchor::client ALIAS anchor_client)
 
 foreach(target anchor_client_api anchor_client)
   target_compile_features(${target} PUBLIC cxx_std_23)
+  target_compile_definitions(${target} PRIVATE ${anchor_steady_waits})
   target_include_directories(${target} BEFORE
     PUBLIC $<BUILD_INTERFACE:${root}/cli/include> PRIVATE ${root})
   target_link_libraries(${target} PRIVATE CURL::libcurl Threads::Threads
