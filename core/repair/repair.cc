@@ -307,6 +307,8 @@ void Repair::give_up_log(const std::string& reason) {
     codec::StableState state = damage_.state;
     state.hard_state.log_end_unknown = true;
     state.notes.members = round_.of_leader;
+    // The new database has the oldest format that this version writes, or a later one.
+    state.notes.features.level = std::max(state.notes.features.level, kv::kLowestLevel);
     outcome_ = Shortened{std::move(state), reason};
   }
 }
@@ -343,6 +345,8 @@ std::string Repair::progress() const {
   for (const auto& [address, trouble] : troubles_) text += "; " + trouble;
   if (doubt_ && doubt_->awaits_damaged() && !doubt_->lacks_acknowledged())
     return text + ". Start the other servers. " + how_to_give_up();
+  if (!damage_.holes.empty() && damage_.state.notes.features.level < kv::kLowestLevel)
+    text += ". Start all servers: below feature level 6, only a leader can save a snapshot";
   return only_doubts() ? text : text + ". " + std::string(raft::kMajorityDamagedAdvice);
 }
 

@@ -98,6 +98,13 @@ TEST(RepairOfOldDirectory, FetchesRecordsOfWriteAheadFiles) {
   }
 }
 
+TEST(RepairOfOldDirectory, GivesUpLostLogAtLevel5) {
+  SampleCluster cluster(5);
+  fs::resize_file(cluster[2].database_path(), 5000);
+  ASSERT_TRUE(cluster.start()) << cluster[2].output();
+  for (const auto& node : cluster.nodes()) expect_sample(*node, cluster.written(), cluster.found());
+}
+
 TEST(RepairOfOldDirectory, RefusesLostLogBelowLevel5) {
   SampleCluster cluster(4);
   Node& node = cluster[2];
