@@ -28,7 +28,7 @@ struct Standstill {
     if (5 * throttled_ms >= lost_ms) return Cause::kThrottling;
     if (2 * memory_pressure_ms >= lost_ms) return Cause::kMemoryPressure;
     // One page in 10 ms keeps a slow disk busy.
-    if (10 * major_faults >= lost_ms) return Cause::kPaging;
+    if (10 * major_faults >= lost_ms && 2 * worked_ms < lost_ms) return Cause::kPaging;
     if (2 * (worked_ms + queued_ms) < lost_ms) return Cause::kUnknown;
     return 3 * worked_ms >= queued_ms ? Cause::kWork : Cause::kOtherProcesses;
   }
