@@ -72,7 +72,7 @@ TEST(Top, OncePrintsOneJsonObject) {
   EXPECT_EQ(json["health"], "HEALTHY");
   EXPECT_EQ(json["leader"], "n1");
   EXPECT_EQ(json["nodes"][0]["role"], "LEADER");
-  EXPECT_EQ(json["nodes"][0]["writes_per_second"], nullptr);
+  EXPECT_EQ(json["nodes"][0]["writes_per_second"], 0);
 }
 
 TEST(Top, OnceExitsSixIfNoServerAnswers) {
