@@ -1,5 +1,8 @@
 find_package(GTest REQUIRED)
 find_package(rapidcheck REQUIRED)
+# Its templates use std::aligned_storage, which clang reports where they are instantiated.
+target_compile_options(rapidcheck INTERFACE
+  $<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>)
 include(CheckLinkerFlag)
 include(GoogleTest)
 

@@ -98,8 +98,9 @@ VerbResult GetVerb::print_several(const Context& context) const {
       {"revision", *read.revision}, {"kvs", found}, {"count", found.size()}, {"more", false}};
   if (context.options.format == OutputFormat::kJson) {
     print_json(list, context);
-  } else
+  } else {
     TRY(print_rows(list, context));
+  }
   if (missing.empty()) return ExitCode::kOk;
   return std::unexpected(
       Failure{ExitCode::kNotFound, "no such key: " + missing, "'anchorctl ls' lists the keys"});

@@ -42,6 +42,12 @@ inline std::unexpected<Error> failure(std::string message, Error::Kind kind = Er
   return std::unexpected(Error{std::move(message), kind});
 }
 
+// For TRY. Unlike the value of operator*, this one may be discarded.
+template <typename Expected>
+decltype(auto) value_of_tried(Expected&& tried) {
+  return *std::forward<Expected>(tried);
+}
+
 }  // namespace anchor
 
 // Yields the value of a std::expected, or returns its error from the enclosing function. Use it as
@@ -52,5 +58,5 @@ inline std::unexpected<Error> failure(std::string message, Error::Kind kind = Er
     auto&& tried = (__VA_ARGS__);                                               \
     if (!tried.has_value())                                                     \
       return ::std::unexpected(::std::forward<decltype(tried)>(tried).error()); \
-    *::std::forward<decltype(tried)>(tried);                                    \
+    ::anchor::value_of_tried(::std::forward<decltype(tried)>(tried));           \
   })

@@ -71,7 +71,7 @@ void SplitGuard::take_standing(const std::string& address, Result<Standing> stan
   if (auto* member = standing ? std::get_if<MemberStanding>(&*standing) : nullptr)
     use_own_spelling(member->members, options_.advertise, names_);
   const SplitWatch::Finding finding =
-      watch_.replied(own(), address, standing ? std::optional(*std::move(standing)) : std::nullopt);
+      watch_.replied(own(), address, standing ? std::optional(*standing) : std::nullopt);
   if (const auto* yield = std::get_if<SplitWatch::Yield>(&finding)) carry_out(*yield);
   if (std::holds_alternative<SplitWatch::Successor>(finding)) replaced_(address);
 }

@@ -111,8 +111,9 @@ Result<void> read_etcd_variables(const Environment& environment, EtcdFlags& flag
         flags.notes.push_back(variable + " has no effect: anchor serves only etcd's v3 API");
     } else if (flag == nullptr) {
       flags.notes.push_back(variable + " in the environment is not a flag of etcd");
-    } else
+    } else {
       TRY(set_etcd_flag(flags, *flag, {text, variable, "environment " + variable}));
+    }
   }
   return {};
 }

@@ -4,6 +4,9 @@ if(benchmark_FOUND)
   add_executable(bench_history EXCLUDE_FROM_ALL history_bench.cc)
   target_link_libraries(bench_history
     PRIVATE anchor_core benchmark::benchmark_main anchor_warnings anchor_allocator)
+  # Google Benchmark's macros use __COUNTER__.
+  target_compile_options(benchmark::benchmark INTERFACE
+    $<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions>)
 endif()
 
 find_package(CLI11 REQUIRED)

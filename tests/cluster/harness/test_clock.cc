@@ -59,7 +59,7 @@ std::vector<Thread> threads_of(const std::set<pid_t>& processes) {
     DIR* const tasks = ::opendir(directory.c_str());
     if (tasks == nullptr) continue;
     while (const dirent* task = ::readdir(tasks)) {
-      const pid_t id = std::atoi(task->d_name);
+      const pid_t id = static_cast<pid_t>(std::strtol(task->d_name, nullptr, 10));
       if (id == 0 || id == own) continue;
       threads.push_back({process, id, is_busy(directory + task->d_name)});
     }

@@ -55,7 +55,7 @@ class IncompleteCommit : public testing::Test {
     return damage;
   }
 
-  Result<Answer> ask(Repair::Call call) {
+  Result<Answer> ask(const Repair::Call& call) {
     before_question_(call.address);
     if (!others_.contains(call.address)) return failure("down");
     const Other& other = others_.at(call.address);
