@@ -13,8 +13,8 @@
 #include "core/base/random.h"
 #include "core/base/text.h"
 #include "sim/trace/grammar.h"
-#include "sim/trace/recorder.h"
 #include "sim/trace/replay.h"
+#include "sim/trace/trace_recorder.h"
 
 namespace anchor::sim {
 namespace {

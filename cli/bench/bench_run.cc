@@ -16,7 +16,7 @@
 #include "cli/command/connection_options.h"
 #include "cli/http/cluster_probe.h"
 #include "cli/http/host_names.h"
-#include "cli/http/verdict.h"
+#include "cli/http/reply_verdict.h"
 #include "core/base/assert.h"
 #include "io/loop/uv_support.h"
 #include "io/net/socket_address.h"

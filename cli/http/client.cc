@@ -450,8 +450,9 @@ Reply Client::write_until(HttpRequestOut request, Clock::time_point deadline) {
   if (options_.session_scope) {
     if (!options_.security.has_credentials()) {
       read_status(deadline);
-    } else
+    } else {
       TRY(read_members(deadline));
+    }
     if (auto reply = write_in_kept_session(request, deadline)) return *std::move(reply);
   }
   TRY(open_session(deadline));

@@ -17,7 +17,7 @@
 #include "cli/http/http_exchange.h"
 #include "cli/http/kept_sessions.h"
 #include "cli/http/own_cluster.h"
-#include "cli/http/verdict.h"
+#include "cli/http/reply_verdict.h"
 #include "cli/process/failure.h"
 
 namespace anchor::cli {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "cli/http/answer.h"
-#include "cli/http/verdict.h"
+#include "cli/http/reply_verdict.h"
 #include "cli/verbs/cluster_view.h"
 #include "cli/verbs/incomplete_results.h"
 #include "cli/verbs/verbs.h"

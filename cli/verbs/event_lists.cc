@@ -7,7 +7,7 @@
 
 #include "cli/http/answer.h"
 #include "cli/http/http_exchange.h"
-#include "cli/http/verdict.h"
+#include "cli/http/reply_verdict.h"
 #include "io/text/human_text.h"
 
 namespace anchor::cli {

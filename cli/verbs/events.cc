@@ -14,7 +14,7 @@
 #include "cli/http/client.h"
 #include "cli/http/event_stream.h"
 #include "cli/http/http_exchange.h"
-#include "cli/http/verdict.h"
+#include "cli/http/reply_verdict.h"
 #include "cli/verbs/event_lists.h"
 #include "cli/verbs/event_merger.h"
 #include "cli/verbs/verbs.h"

@@ -23,8 +23,8 @@
 #include "sim/report/survival.h"
 #include "sim/trace/grammar.h"
 #include "sim/trace/narrator.h"
-#include "sim/trace/recorder.h"
 #include "sim/trace/replay.h"
+#include "sim/trace/trace_recorder.h"
 
 namespace anchor::sim {
 namespace {

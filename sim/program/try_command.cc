@@ -10,8 +10,8 @@
 #include "core/base/text.h"
 #include "sim/program/many_seeds.h"
 #include "sim/trace/grammar.h"
-#include "sim/trace/recorder.h"
 #include "sim/trace/synonyms.h"
+#include "sim/trace/trace_recorder.h"
 #include "sim/trace/tried_seed.h"
 
 namespace anchor::sim {

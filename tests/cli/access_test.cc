@@ -6,7 +6,7 @@
 
 #include "cli/command/connection_options.h"
 #include "cli/command/input.h"
-#include "cli/http/verdict.h"
+#include "cli/http/reply_verdict.h"
 #include "io/tls/certificates.h"
 #include "tests/cli/fake_node.h"
 #include "tests/cli/run_cli.h"

@@ -3,8 +3,8 @@
 #include <string>
 
 #include "core/base/assert.h"
-#include "sim/trace/recorder.h"
 #include "sim/trace/replay.h"
+#include "sim/trace/trace_recorder.h"
 #include "tests/paths.h"
 
 namespace anchor::sim {

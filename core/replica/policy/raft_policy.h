@@ -4,9 +4,9 @@
 #include <expected>
 
 #include "core/raft/raft.h"
-#include "core/replica/policy/admission.h"
 #include "core/replica/policy/placement.h"
 #include "core/replica/policy/wall_clocks.h"
+#include "core/replica/policy/write_admission.h"
 
 namespace anchor {
 

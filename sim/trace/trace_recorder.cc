@@ -1,4 +1,4 @@
-#include "sim/trace/recorder.h"
+#include "sim/trace/trace_recorder.h"
 
 #include <utility>
 

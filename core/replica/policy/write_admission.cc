@@ -1,4 +1,4 @@
-#include "core/replica/policy/admission.h"
+#include "core/replica/policy/write_admission.h"
 
 #include <algorithm>
 #include <utility>

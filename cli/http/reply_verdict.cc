@@ -1,4 +1,4 @@
-#include "cli/http/verdict.h"
+#include "cli/http/reply_verdict.h"
 
 #include <algorithm>
 #include <array>
