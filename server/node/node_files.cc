@@ -68,15 +68,14 @@ void NodeFiles::report() {
 
 std::optional<monitor::Warning> NodeFiles::warning() const {
   if (!loss_.lasts) return std::nullopt;
-  const bool awaits_raise = replica_.store().settings().feature_level < kv::kLowestLevel;
+  const std::string next =
+      replica_.store().settings().feature_level < kv::kLowestLevel
+          ? "start the servers that are down, so that the cluster can raise its feature level to 6"
+          : "take a backup with 'anchorctl snapshot save FILE --allow-stale'";
   return monitor::Warning{
       "stores no writes, because " + loss_.path + " has vanished" +
           (loss_.failure.empty() ? "" : ": " + loss_.failure),
-      awaits_raise ? "start the servers that are down, so that the cluster can raise its feature "
-                     "level to 6; until then, this server cannot write a snapshot"
-                   : "do not stop this server, whose memory may have the last copy of the "
-                     "data; take a backup with "
-                     "'anchorctl snapshot save FILE --allow-stale'"};
+      "do not stop this server, whose memory may have the last copy of the data; " + next};
 }
 
 storage::SnapshotMeta NodeFiles::meta_of_state() const {
