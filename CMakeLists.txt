@@ -115,6 +115,15 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # and so on the machine.
   add_compile_options(-Wno-maybe-uninitialized)
 endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  # clang would take the standard library of the system's GCC, which may be too old.
+  execute_process(COMMAND g++ -print-libgcc-file-name
+    OUTPUT_VARIABLE libgcc OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+  cmake_path(GET libgcc PARENT_PATH gcc)
+  cmake_path(NORMAL_PATH gcc)
+  add_compile_options(--gcc-install-dir=${gcc})
+  add_link_options(--gcc-install-dir=${gcc})
+endif()
 add_compile_options(
   "$<$<COMPILE_LANGUAGE:CXX>:SHELL:-include ${PROJECT_SOURCE_DIR}/proto/capnp_compat.h>")
 

@@ -46,10 +46,11 @@ define_regular_parts() {
   part s3 check_s3 '' 'backups into MinIO, SeaweedFS and rclone (S)'
   part openapi check_openapi '' 'validate openapi.yaml, and run a generated client (needs npm)'
   part 'package [RELEASED]' check_package '' \
-    'install, upgrade and remove the package in clean systems (R)'
+    'install, upgrade and remove the package in clean systems (R; needs micromamba)'
   part 'platforms [PLATFORM...]' check_platforms '' \
     'debian-13, arm64 and newest-libraries (R, C; needs micromamba)'
-  part release check_release '' 'build a release; install and run each of its files (R, C)'
+  part release check_release '' \
+    'build a release; install and run each of its files (R, C; needs micromamba)'
   part 'helm-chart [DIRECTORY]' check_helm_chart '' \
     "the chart and the release's images on a real kubelet (R, K, B)"
   part compat-refusal 'check_compat 904213af' '' 'a server of 0.4.0 is refused (needs Debian 12)'

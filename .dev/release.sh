@@ -9,7 +9,8 @@ require_micromamba() {
 }
 
 # sudo has a PATH of its own.
-as_root_with_micromamba() { as_root env MAMBA_EXE="$MAMBA_EXE" "$@"; }
+# sudo would hide the user's CMake and micromamba.
+as_root_with_tools() { as_root env PATH="$PATH:/usr/sbin:/sbin" MAMBA_EXE="$MAMBA_EXE" "$@"; }
 
 build_package() {
   install_missing debhelper
@@ -32,8 +33,8 @@ check_package() {
   build release anchor_client launcher
   local released
   released=$(tests/compat/released.sh "$@")
-  as_root tests/package/run.sh build "$released"
-  as_root_with_micromamba tests/client/run.sh build --clean-root "$released"
+  as_root_with_tools tests/package/run.sh build "$released"
+  as_root_with_tools tests/client/run.sh build --clean-root "$released"
 }
 
 require_clean_commit() {
@@ -62,7 +63,7 @@ build_release() {
   require_clean_commit release
   require_micromamba fail
   install_missing debootstrap git
-  as_root_with_micromamba server/deploy/release/make.sh
+  as_root_with_tools server/deploy/release/make.sh
 }
 
 cmd_release() {
@@ -77,7 +78,7 @@ check_release() {
   install_for_earlier_releases
   local released
   released=$(tests/compat/released.sh)
-  as_root tests/release/run.sh build/release "$released"
+  as_root_with_tools tests/release/run.sh build/release "$released"
 }
 
 check_platforms() {
@@ -92,10 +93,10 @@ check_platforms() {
   install_missing debootstrap git
   for part in "${parts[@]}"; do
     case $part in
-      debian-13) as_root_with_micromamba tests/platforms/debian_13.sh ;;
+      debian-13) as_root_with_tools tests/platforms/debian_13.sh ;;
       arm64)
         build release launcher
-        as_root_with_micromamba tests/platforms/arm64.sh
+        as_root_with_tools tests/platforms/arm64.sh
         ;;
       newest-libraries)
         build release anchor anchorctl anchor-sim launcher

@@ -44,6 +44,9 @@ create_machine() {
   mkdir -p "cp$n"/{usr,dev,proc,sys,tmp,var/lib,opt/{kube,anchor,local},etc/kubernetes/pki/etcd}
   for name in bin sbin lib lib64; do ln -s "usr/$name" "cp$n/$name"; done
   ln -s /opt/anchor/anchor "cp$n/opt/local/etcd"
+  # The compiler's runtime, where the program looks for it.
+  ldd "$programs/anchor" | awk '$1 ~ /^lib(stdc\+\+|gcc_s)\./ { print $3 }' |
+    xargs install -D --target-directory "cp$n/opt/lib/anchor"
   echo "127.0.0.1 localhost" >"cp$n/etc/hosts"
 }
 
