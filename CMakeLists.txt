@@ -11,6 +11,10 @@ project(anchor VERSION 0.6.0 LANGUAGES C CXX)
 
 set(oldest_GNU 16)
 set(oldest_Clang 22)
+# The cross compiler for the release's arm64 programs can lag behind.
+if(CMAKE_CROSSCOMPILING)
+  set(oldest_GNU 15)
+endif()
 if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${oldest_${CMAKE_CXX_COMPILER_ID}}")
   message(FATAL_ERROR "anchor needs GCC ${oldest_GNU} or clang ${oldest_Clang}, but "
     "${CMAKE_CXX_COMPILER} is version ${CMAKE_CXX_COMPILER_VERSION}. Name a newer compiler in the "

@@ -8,7 +8,6 @@ require_micromamba() {
     "$1" "GCC and CMake for the clean roots come from conda-forge: install micromamba"
 }
 
-# sudo has a PATH of its own.
 # sudo would hide the user's CMake and micromamba.
 as_root_with_tools() { as_root env PATH="$PATH:/usr/sbin:/sbin" MAMBA_EXE="$MAMBA_EXE" "$@"; }
 

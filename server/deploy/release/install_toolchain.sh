@@ -4,10 +4,11 @@
 # compiler uses that Debian's headers and libraries, including glibc. Needs root and micromamba.
 set -euo pipefail
 umask 022
-readonly gcc_version=16 cmake_version=4.4 root=${2:-} top=/opt/anchor-toolchain
+readonly cmake_version=4.4 root=${2:-} top=/opt/anchor-toolchain
 case ${1:-} in
-  amd64) machine=x86_64 platform=linux-64 ;;
-  arm64) machine=aarch64 platform=linux-aarch64 ;;
+  amd64) machine=x86_64 platform=linux-64 gcc_versions='=16' ;;
+  # The cross compiler can lag behind the native one.
+  arm64) machine=aarch64 platform=linux-aarch64 gcc_versions='>=15,<17' ;;
   *)
     echo "usage: $0 amd64|arm64 [ROOT]" >&2
     exit 2
@@ -35,7 +36,7 @@ wrap() {
 rm -rf "$root${top:?}"
 # CMake has its own prefix, so that the linker does not find the libraries that come with it.
 create cmake "cmake=$cmake_version"
-create gcc "gxx_impl_$platform=$gcc_version"
+create gcc "gxx_impl_$platform$gcc_versions"
 # The linker itself needs this library, but must link programs with Debian's.
 rm -f "$root$top/gcc/lib/libzstd.so"
 ln -sf "$top"/cmake/bin/{cmake,ctest} "$bin"
