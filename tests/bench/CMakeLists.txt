@@ -5,8 +5,8 @@ if(benchmark_FOUND)
   target_link_libraries(bench_history
     PRIVATE anchor_core benchmark::benchmark_main anchor_warnings anchor_allocator)
   # Google Benchmark's macros use __COUNTER__.
-  target_compile_options(benchmark::benchmark INTERFACE
-    $<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions>)
+  set_source_files_properties(history_bench.cc PROPERTIES
+    COMPILE_OPTIONS $<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions>)
 endif()
 
 find_package(CLI11 REQUIRED)
