@@ -27,14 +27,21 @@ expect_level() {
   expect "$1" level
 }
 
-new_members http 1
-start_member 1
-await OK ctl 1 put old value
-ctl 1 snapshot save saved.db >>etcdctl.log
+# save [FLAG...]: saves the snapshot of a new cluster of this version.
+save() {
+  new_members http 1
+  rm -rf m1 saved.db
+  program=(anchor)
+  start_member 1 "$@"
+  await OK ctl 1 put old value
+  ctl 1 snapshot save saved.db >>etcdctl.log
+}
 
+save
 expect_level "$(level)" anchor anchor
 expect_level 6 anchor anchor --feature-level 6
-# Each version is the source once.
+# 0.5.0 cannot read a snapshot of a later level than its own. Each version is the source once.
+save --feature-level 7
 expect_level 7 anchor "$released"
 expect_level 7 "$released" anchor
 echo "takeovers beside the release passed"
