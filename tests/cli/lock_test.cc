@@ -72,6 +72,7 @@ TEST(Lock, RepeatedRequestAsksOnlyForRemainingWait) {
     const bool fails = request.target.contains("&wait=") && ++waits == 1;
     return fails ? error_response(503, "no_leader") : error_response(409, "lock_held");
   });
+  node.hide_members();
   run_cli({"lock", "job", "--wait", "60s", "--endpoints", node.endpoint(), "--", "true"}, "");
   const std::string last = node.requests().back();
   ASSERT_TRUE(last.ends_with("ms")) << last;

@@ -4,6 +4,7 @@ import http.client
 import json
 import os
 import random
+import re
 import signal
 from pathlib import Path
 
@@ -280,13 +281,12 @@ class Members(IdentityCase):
     servers_count = 3
 
     def test_mirror_reaches_a_member_that_has_joined_since_its_start(self):
-        given = Address(self, self.own)
-        self.mirror(given)
+        self.mirror(Address(self, self.own))
         self.cluster.tell("add")
         self.cluster.tell("start", 4)
         new = self.cluster.tell("http", 4)
-        asked = given.sent_to(self.own).count(b"/members")
-        eventually(lambda: given.sent_to(self.own).count(b"/members") > asked + 1)
+        asked = self.requests_for_members()
+        eventually(lambda: self.requests_for_members() > asked + 1)
         for server in self.servers[1:]:
             self.ctl("member", "remove", server.id, "--yes", "--timeout", "60s")
             server.tell("kill")
@@ -295,6 +295,12 @@ class Members(IdentityCase):
         self.environment["ANCHOR_ENDPOINTS"] = new
         self.put("app/db", "new")
         self.delivers("new")
+
+    def requests_for_members(self):
+        """Counts at all servers, because a mirror leaves one whose data may be old."""
+        metrics = b"".join(ask(server.port, "GET", "/metrics")[1] for server in self.servers)
+        counts = re.findall(rb'_requests_total{method="GET",route="/members".* (\d+)', metrics)
+        return sum(map(int, counts))
 
     def await_current_data(self):
         """Just after its start, a server sends watchers away because its data may be old."""
