@@ -119,8 +119,17 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # and so on the machine.
   add_compile_options(-Wno-maybe-uninitialized)
 endif()
+# The GCC whose standard library the programs use.
+set(ANCHOR_GCC ${CMAKE_CXX_COMPILER})
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  # clang would take the standard library of the system's GCC, which may be too old.
+  # clang would take the system's GCC, which may be too old.
+  set(ANCHOR_GCC g++)
+  execute_process(COMMAND g++ -dumpfullversion
+    OUTPUT_VARIABLE gcc_version OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+  if(gcc_version VERSION_LESS oldest_GNU)
+    message(FATAL_ERROR "clang needs the standard library of GCC ${oldest_GNU}, but g++ is version "
+      "${gcc_version}. Put the folder with a newer g++ first in PATH.")
+  endif()
   execute_process(COMMAND g++ -print-libgcc-file-name
     OUTPUT_VARIABLE libgcc OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
   cmake_path(GET libgcc PARENT_PATH gcc)
