@@ -6,6 +6,7 @@
 set -euo pipefail
 
 released=$(realpath "${ANCHOR_RELEASED:?}")
+sample=$(realpath "$(dirname "$0")/../samples/etcd.db")
 # shellcheck source=../etcd/members.sh
 source "$(dirname "$0")/../etcd/members.sh"
 
@@ -23,25 +24,22 @@ expect_level() {
     start_member "$n" "${@:4}"
   done
   await OK ctl 1 put new 1
-  await value ctl 2 get old --print-value-only
+  await 2 ctl 2 get a --print-value-only
   expect "$1" level
 }
 
-# save [FLAG...]: saves the snapshot of a new cluster of this version.
-save() {
-  new_members http 1
-  rm -rf m1 saved.db
-  program=(anchor)
-  start_member 1 "$@"
-  await OK ctl 1 put old value
-  ctl 1 snapshot save saved.db >>etcdctl.log
-}
+new_members http 1
+start_member 1
+await OK ctl 1 put a 2
+ctl 1 snapshot save saved.db >>etcdctl.log
+newest=$(level)
 
-save
-expect_level "$(level)" anchor anchor
+expect_level "$newest" anchor anchor
 expect_level 6 anchor anchor --feature-level 6
-# 0.5.0 cannot read a snapshot of a later level than its own. Each version is the source once.
-save --feature-level 7
+# 0.5.0 cannot read a snapshot of a later level than its own. One of etcd has no level, so the
+# voters choose it. Each version is the source once.
+cp "$sample" saved.db
+expect_level "$newest" anchor anchor
 expect_level 7 anchor "$released"
 expect_level 7 "$released" anchor
 echo "takeovers beside the release passed"
