@@ -171,6 +171,12 @@ TEST(Compatibility, FollowerOfLowLevelInstallsSnapshotAndForwardsWritesUntilItLe
   const nlohmann::json written = write_data_sample(leader.client());
   expect_ok(upgraded.client(), "PUT /kv/forwarded", "1");
   EXPECT_EQ(settings_of(upgraded).at("feature_level"), 4);
+  for (const char* request :
+       {"GET /backup", "GET /backup/log?from=1", "POST /snapshot", "POST /purge"}) {
+    const cluster::HttpAnswer answer = answer_to(upgraded.client(), request);
+    EXPECT_EQ(verdict(answer), "503 not_ready") << request;
+    EXPECT_TRUE(answer.body.contains("feature level 6")) << request << ": " << answer.body;
+  }
 
   SteadyClients clients(cluster);
   down.start();
