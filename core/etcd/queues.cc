@@ -56,11 +56,9 @@ class Queues::Waiter final : public std::enable_shared_from_this<Waiter>,
   }
   std::string key() const { return kv::key_in_queue(entry_.name, kv::etcd_id_of(entry_.lease)); }
 
-  // Both commands tell whether the key existed. Only an extended transaction has a kv::Origin, by
-  // which this server recognizes it in the log.
+  // The view tells whether the key existed. It also makes the transaction an extended one, which
+  // has a kv::Origin, by which this server recognizes it in the log.
   kv::Command put_command() const {
-    if (!backend_.store().settings().has(kv::Capability::kExtendedCommands))
-      return kv::Put{key(), entry_.value, kv::Always{}, /*want_previous=*/true, entry_.lease};
     kv::Transaction put;
     put.success.emplace_back(kv::ViewOperation{kv::KeyRange::of_key(key())});
     put.success.emplace_back(
@@ -72,8 +70,6 @@ class Queues::Waiter final : public std::enable_shared_from_this<Waiter>,
   void put_key() {
     put_ = ask(put_command(), [this](const Outcome& outcome) {
       owner_.cleanup_.put_answered(put_, outcome);
-      if (const auto* done = result_in<kv::PutDone>(outcome))
-        return entered(done->revision, static_cast<bool>(done->previous));
       const auto* done = result_in<kv::TransactionDone>(outcome);
       if (done == nullptr || done->results.empty()) return fail(outcome);
       const auto* before = std::get_if<kv::ViewResult>(&done->results.front());

@@ -117,10 +117,9 @@ void QueueChecks::requested(const ClientRequest& request) {
 
 void QueueChecks::settled(RequestId id, const Outcome& outcome) {
   if (!puts_.contains(id) || std::holds_alternative<OutcomeUnknown>(outcome)) return;
-  kv::Revision written;
-  if (const auto* done = etcd::result_in<kv::PutDone>(outcome)) written = done->revision;
-  if (const auto* done = etcd::result_in<kv::TransactionDone>(outcome)) written = done->revision;
-  if (written == kv::Revision()) return void(puts_.erase(id));
+  const auto* done = etcd::result_in<kv::TransactionDone>(outcome);
+  if (done == nullptr) return void(puts_.erase(id));
+  const kv::Revision written = done->revision;
   puts_.at(id).written = written;
   for (auto& [client, call] : calls_) {
     if (call.put != id) continue;
