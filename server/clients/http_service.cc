@@ -316,13 +316,18 @@ void HttpService::answer(ReplicaRequest&& request, const ClientCall& call) {
   if (request.answer.large && http_.crowded(call.caller)) {
     return http_.respond(call.ticket, render_error(clients_too_slow(), request.answer.error_style));
   }
-  if (request.expands_values) {
-    const auto shortage =
-        monitor::shortage_for_plain_values(member_->monitor.cluster(), held_data(*node_));
-    if (shortage && node_->settings().compresses())
-      return refuse(call, plain_values_do_not_fit(*shortage));
-  }
-  member_->calls.take(std::move(request), call);
+  if (!request.expands_values && !request.answer.needs_prefix_changes)
+    return member_->calls.take(std::move(request), call);
+  // This server judges these by its own state, which may be behind.
+  node_->catch_up([this, request = std::move(request), call](bool caught_up) mutable {
+    if (!caught_up) return refuse(call, change_not_applied(Refusal::kNoLeader));
+    if (request.expands_values && node_->settings().compresses()) {
+      const auto shortage =
+          monitor::shortage_for_plain_values(member_->monitor.cluster(), held_data(*node_));
+      if (shortage) return refuse(call, plain_values_do_not_fit(*shortage));
+    }
+    member_->calls.take(std::move(request), call);
+  });
 }
 
 void HttpService::answer(const WatchRequest& request, const ClientCall& call) {
@@ -367,11 +372,20 @@ void HttpService::answer(const LogRequest& request, const ClientCall& call) {
 }
 
 void HttpService::answer(const AccessRequest& request, const ClientCall& call) {
+  if (const auto error = takes_no_requests())
+    return http_.respond(call.ticket, render_error(*error, ErrorStyle::kJson, leader()));
+  if (!check_names(request, node_->store())) return change_access(request, call);
+  // This server may not know yet that the cluster allows etcd's names.
+  node_->catch_up([this, request, call](bool /*caught_up*/) {
+    if (const auto error = check_names(request, node_->store())) return refuse(call, *error);
+    change_access(request, call);
+  });
+}
+
+void HttpService::change_access(const AccessRequest& request, const ClientCall& call) {
   const auto fail = [this, ticket = call.ticket](const ApiError& error) {
     http_.respond(ticket, render_error(error, ErrorStyle::kJson, leader()));
   };
-  if (const auto error = takes_no_requests()) return fail(*error);
-  if (const auto error = check_names(request, node_->store())) return fail(*error);
   const auto propose = [this, request, call, fail](const Result<std::string>& password_hash) {
     if (!password_hash) return fail(passwords_busy());
     member_->calls.take(with_secrets(request, *password_hash), call);

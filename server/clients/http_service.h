@@ -153,6 +153,7 @@ class HttpService final : public ClientHandler {
   // can.
   std::optional<ApiError> takes_no_requests() const;
   std::optional<ApiError> takes_no_large_request(const ClientCall& call) const;
+  void change_access(const AccessRequest& request, const ClientCall& call);
   // Answers with the error as JSON.
   void refuse(const ClientCall& call, const ApiError& error) {
     http_.respond(call.ticket, render_error(error, ErrorStyle::kJson));
