@@ -319,15 +319,15 @@ void HttpService::answer(ReplicaRequest&& request, const ClientCall& call) {
   if (!request.expands_values && !request.answer.needs_prefix_changes)
     return member_->calls.take(std::move(request), call);
   // This server judges these by its own state, which may be behind.
-  node_->catch_up([this, request = std::move(request), call](bool caught_up) mutable {
-    if (!caught_up) return refuse(call, change_not_applied(Refusal::kNoLeader));
+  auto judge = [this, request = std::move(request), call]() mutable {
     if (request.expands_values && node_->settings().compresses()) {
       const auto shortage =
           monitor::shortage_for_plain_values(member_->monitor.cluster(), held_data(*node_));
       if (shortage) return refuse(call, plain_values_do_not_fit(*shortage));
     }
     member_->calls.take(std::move(request), call);
-  });
+  };
+  member_->calls.when_current(call, kv::Right::kOperate, std::move(judge));
 }
 
 void HttpService::answer(const WatchRequest& request, const ClientCall& call) {
@@ -376,7 +376,7 @@ void HttpService::answer(const AccessRequest& request, const ClientCall& call) {
     return http_.respond(call.ticket, render_error(*error, ErrorStyle::kJson, leader()));
   if (!check_names(request, node_->store())) return change_access(request, call);
   // This server may not know yet that the cluster allows etcd's names.
-  node_->catch_up([this, request, call](bool /*caught_up*/) {
+  member_->calls.when_current(call, kv::Right::kOperate, [this, request, call] {
     if (const auto error = check_names(request, node_->store())) return refuse(call, *error);
     change_access(request, call);
   });

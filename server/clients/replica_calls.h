@@ -39,6 +39,10 @@ class ReplicaCalls {
   void take(const kv::UsageQuery& request, const ClientCall& call);
   void take(const raft::AdminRequest& request, const ClientCall& call);
 
+  // Calls `then` when this server has all acknowledged writes, if the caller has the right in that
+  // state. Otherwise answers with the error.
+  void when_current(const ClientCall& call, kv::Right right, std::function<void()> then);
+
   // Call when the client of any call has left (ClientGone).
   void abandon(io::HttpTicket ticket, bool may_listen);
   // Revokes the lease of a lock, so that the next client in the queue gets it. If that fails, the
@@ -53,9 +57,6 @@ class ReplicaCalls {
   // Each keeps a state in memory.
   static constexpr std::size_t kWaitingUsages = 16;
 
-  // Calls `then` when this server has all acknowledged writes, if the caller has the right in that
-  // state. Otherwise answers with the error.
-  void when_current(const ClientCall& call, kv::Right right, std::function<void()> then);
   void count_usage(const kv::UsageQuery& request, const ClientCall& call);
   // Answers and returns true if the caller lacks a right, or if the client `waits`, for a lock or
   // for events, on a server that shuts down.
