@@ -347,6 +347,7 @@ std::variant<Watches::Events, Watches::Resync, kv::Denied> Watches::read(WatchId
   if (lags()) watch.newest.reset();
   Events read{.revision = store.revision()};
   if (watch.due && watch.next <= store.revision()) {
+    fit_places(watch, history);
     read_on(watch, history, bytes_most, whole_revisions, read);
   }
   if (read.more) return read;
@@ -354,6 +355,20 @@ std::variant<Watches::Events, Watches::Resync, kv::Denied> Watches::read(WatchId
   watch.skipped = 0;
   watch.due = false;
   return read;
+}
+
+// If a state was wrong, a snapshot may have brought a history that the watch's places do not fit.
+void Watches::fit_places(Watch& watch, const kv::History& history) {
+  const auto first_of = [&](kv::Revision revision) {
+    return history.first_after(revision.previous());
+  };
+  if (watch.newest && first_of(watch.newest->revision) + watch.newest->at >= history.size())
+    watch.newest.reset();
+  const std::size_t begin = first_of(watch.next);
+  watch.skipped = std::min(watch.skipped, history.size() - begin);
+  if (watch.held &&
+      (*watch.held >= watch.skipped || !watch.keys.shows(history[begin + *watch.held])))
+    watch.held.reset();
 }
 
 // Examines a limited number of changes. The next read continues there.

@@ -183,6 +183,7 @@ class Watches {
   bool pass_gap(Watch& watch) const;
   std::vector<WatchId> notice_changes(const kv::Store& store);
   static std::optional<kv::Denied> check_rights(Watch& watch, const kv::Access& access);
+  static void fit_places(Watch& watch, const kv::History& history);
   void read_on(Watch& watch, const kv::History& history, std::size_t bytes_most,
                bool whole_revisions, Events& read) const;
   static void take_rest(Watch& watch, const kv::History& history, kv::History::Span unread,

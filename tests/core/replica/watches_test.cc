@@ -313,6 +313,23 @@ TEST(Watches, ContinueIfStoreReturnsToLowerRevision) {
   EXPECT_EQ(shown(watches.read(id, right, kMuch)), (Lines{"a@3."}));
 }
 
+TEST(Watches, StayWithinHistoryThatReplacesWrongOne) {
+  kv::Store wrong;
+  Watches watches;
+  const WatchId id = watches.open({"a", true}, kv::Revision(1));
+  watches.notice(wrong);
+  put_all(wrong, {"a1", "a2", "a3", "a4", "a5", "a6"});
+  watches.notice(wrong);
+  EXPECT_EQ(shown(watches.read(id, wrong, 1)), (Lines{"a1@2"}));
+  kv::Store right;
+  put_all(right, {"b1", "b2", "b3"});
+  watches.notice(right);
+  EXPECT_EQ(shown(watches.read(id, right, kMuch)), Lines{});
+  put(right, "a7");
+  watches.notice(right);
+  EXPECT_EQ(shown(watches.read(id, right, kMuch)), (Lines{"a7@3."}));
+}
+
 TEST(Watches, ThatAreClosedAreNotReported) {
   kv::Store store;
   Watches watches;
