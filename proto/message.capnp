@@ -125,6 +125,7 @@ struct Message {
     digestReport :group {
       index @61 :UInt64;
       digest @62 :UInt64;
+      mayBeCopy @97 :Bool;
     }
     # The last four are sent only to a server whose hello has `takesHeartbeats`.
     heartbeat :group {

@@ -100,6 +100,7 @@ struct DatabaseNotes {
   contradicted @2 :Bool;
   logEndUnknown @3 :Bool;
   members @4 :Configuration;  # absent if it is too large
+  mayBeCopy @5 :Bool;  # from feature level 8 on
 }
 
 # The commit index, in the database "stable". Optional: without it, a server that starts knows only

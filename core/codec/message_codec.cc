@@ -202,6 +202,7 @@ struct Writer {
     auto to = builder.initDigestReport();
     to.setIndex(report.index.value());
     to.setDigest(report.digest);
+    to.setMayBeCopy(report.may_be_copy);
   }
 
   static proto::ForwardOutcome outcome_of(raft::ForwardOutcome outcome) {
@@ -374,6 +375,10 @@ raft::Pong read_pong(Body::Pong::Reader from) {
           .blocked_for = duration_of(from.getBlockedForUs())};
 }
 
+raft::DigestReport read_digest_report(Body::DigestReport::Reader from) {
+  return {raft::Index(from.getIndex()), from.getDigest(), from.getMayBeCopy()};
+}
+
 Result<raft::MessageBody> read_body(Body::Reader body, const Bytes& buffer) {
   switch (body.which()) {
     case Body::REQUEST_VOTE: {
@@ -430,8 +435,7 @@ Result<raft::MessageBody> read_body(Body::Reader body, const Bytes& buffer) {
     case Body::NOT_MEMBER:
       return raft::NotMember{raft::Index(body.getNotMember().getConfigurationIndex())};
     case Body::DIGEST_REPORT:
-      return raft::DigestReport{raft::Index(body.getDigestReport().getIndex()),
-                                body.getDigestReport().getDigest()};
+      return read_digest_report(body.getDigestReport());
   }
   return failure("this version does not support this kind of message");
 }

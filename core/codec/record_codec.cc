@@ -17,6 +17,7 @@ void write_notes(proto::DatabaseNotes::Builder builder, const StableState& state
   builder.setAccessIndex(state.notes.features.access_index.value());
   builder.setContradicted(state.notes.contradicted);
   builder.setLogEndUnknown(state.hard_state.log_end_unknown);
+  builder.setMayBeCopy(state.hard_state.may_be_copy);
   if (state.notes.members) write_configuration(builder.initMembers(), *state.notes.members);
 }
 
@@ -25,6 +26,7 @@ Result<void> read_notes(proto::DatabaseNotes::Reader reader, StableState& state)
   if (!state.notes.kept()) return failure("notes of a feature level that has none");
   state.notes.contradicted = reader.getContradicted();
   state.hard_state.log_end_unknown = reader.getLogEndUnknown();
+  state.hard_state.may_be_copy = reader.getMayBeCopy();
   if (!reader.hasMembers()) return {};
   state.notes.members = TRY(read_configuration(reader.getMembers()));
   return {};

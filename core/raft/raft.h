@@ -181,6 +181,11 @@ class Raft {
   // Records that the state machine's state at `index` differs from the majority's. The state
   // machine can then continue only from another server's snapshot.
   void distrust_state(Index index) { state_.distrust_state(index); }
+  // Sets HardState::may_be_copy.
+  void note_copy(bool is_copy) {
+    if (std::exchange(state_.hard_state.may_be_copy, is_copy) != is_copy)
+      state_.writes.hard_state_noted();
+  }
   // Records that the state machine has freed its state, and needs a snapshot at `lowest` or later.
   void state_dropped(Index lowest) {
     state_.trust.mark_dropped(lowest);

@@ -90,6 +90,7 @@ Output Replica::step(Instant now, std::span<const Input> inputs) {
   state_.store.release_memory(kReleasedPerStep);
   state_.unused_stores.release(kReleasedPerStep);
   features_.note_state(state_);
+  note_copy(state_);
   snapshots_.set_limits(state_);
   Output output{state_.raft.finish_step(), requests_.take_replies(), snapshots_.take_due(state_),
                 compression_.take_job()};
@@ -243,6 +244,8 @@ void Replica::take(const SnapshotWritten& input) {
 
 void Replica::take(const SnapshotReceived& input) {
   const bool served = serves();
+  // Even if it is not needed any more, its file stays, and the next start would load it.
+  state_.copied_index = std::max(state_.copied_index, input.file.position.index);
   if (!state_.raft.install_snapshot(input.file, input.configuration)) return;
   state_.raft.set_no_majority(false);  // only a server with a majority's state sends snapshots
   replace_state(input.store);

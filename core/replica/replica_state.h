@@ -82,12 +82,14 @@ struct ReplicaOptions {
 struct ReplicaState {
   ReplicaState(ReplicaOptions with, raft::Recovered recovered, kv::Store recovered_store)
       : options(std::move(with)),
+        copied_index(recovered.hard_state.may_be_copy ? recovered.snapshot_index() : raft::Index()),
         raft(options.raft, options.seed, std::move(recovered)),
         store(std::move(recovered_store)),
         applied_index(std::max(raft.state().snapshot_index(), raft.log().released_index())) {}
 
   // Returns whether `store` is right, as far as is known (Replica::serves).
   bool serves() const { return raft.state().trusts_state(); }
+  bool may_be_copy() const { return copied_index != raft::Index(); }
   // Returns whether the store has not reached kv::kLowestLevel yet (LowestLevel).
   bool awaits_raise() const { return store.settings().feature_level < kv::kLowestLevel; }
   // Returns whether this server, as leader, would accept writes. While it would not, sessions and
@@ -130,6 +132,9 @@ struct ReplicaState {
 
   const ReplicaOptions options;
   Instant now;  // the time of this step
+  // `store` may stem from another server's snapshot at this index. Zero if it does not, or if it
+  // has had the majority's digest since (DigestAgreement).
+  raft::Index copied_index;
   raft::Raft raft;
   RaftPolicy policy;
   kv::Store store;

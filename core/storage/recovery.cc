@@ -128,6 +128,10 @@ void begin_with(Snapshot snapshot, RecoveredMember& member) {
   raft.base = snapshot.meta.position;
   raft.base_configuration = snapshot.meta.configuration;
   raft.base_configuration_index = snapshot.meta.configuration_index;
+  // Another server may have sent it, and a crash have come before that was noted.
+  if (raft.commit_index < raft.base.index &&
+      snapshot.store.settings().has(kv::Capability::kNotedCopies))
+    raft.hard_state.may_be_copy = true;
   raft.commit_index = std::max(raft.commit_index, raft.base.index);
   member.store = std::move(snapshot.store);
   // The snapshot came in a term that was not durable yet. So this server has not voted in that

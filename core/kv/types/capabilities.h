@@ -63,6 +63,8 @@ enum class Capability : std::uint8_t {
   kDropHistory,
   // A user attaches a key to a lease only if it may write all keys of that lease.
   kLeaseKeyRights,
+  // The hard state notes that the state may be a copy of another server's.
+  kNotedCopies,
 };
 
 // Returns the first level with the capability. The result is frozen once a release has that level.
@@ -98,6 +100,7 @@ constexpr std::uint64_t level_of(Capability capability) {
     case Capability::kPrefixChanges:
     case Capability::kDropHistory:
     case Capability::kLeaseKeyRights:
+    case Capability::kNotedCopies:
       break;
   }
   return 8;

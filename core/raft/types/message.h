@@ -300,6 +300,8 @@ struct ForwardRequest {
 struct DigestReport {
   Index index;
   std::uint64_t digest = 0;
+  // The state may be a copy of another server's (ReplicaState::may_be_copy).
+  bool may_be_copy = false;
 
   friend bool operator==(const DigestReport&, const DigestReport&) = default;
 };

@@ -155,6 +155,9 @@ struct HardState {
   // This server has given up a damaged log, and may lack entries that it had acknowledged
   // (election.h). Set only between two boots.
   bool log_end_unknown = false;
+  // The snapshots here may hold a copy of another server's state, which no comparison of digests
+  // has confirmed (DigestAgreement).
+  bool may_be_copy = false;
 
   friend bool operator==(const HardState&, const HardState&) = default;
 };

@@ -269,6 +269,9 @@ struct Recovered {
   // The last verdict on the digests among those entries (Trust::no_majority).
   bool no_majority = false;
 
+  Index snapshot_index() const {
+    return snapshots.empty() ? Index() : snapshots.back().position.index;
+  }
   Index last_index() const { return (released ? released->last() : base).index + entries.size(); }
   // Returns the newest configuration; null if there is none.
   SharedConfiguration configuration() const;

@@ -69,6 +69,8 @@ class DiskWrites {
   // Call after each change of the hard state. State::send() then holds messages back until this
   // step's batch is durable, so no other server learns of a term or vote that a crash could undo.
   void hard_state_changed() { hard_state_write_ = next_; }
+  // Call after a change of the hard state that no message depends on.
+  void hard_state_noted() { noted_ = true; }
   WriteId hard_state_write() const { return hard_state_write_; }
   bool hard_state_durable() const { return hard_state_write_ <= durable_; }
 
@@ -85,7 +87,7 @@ class DiskWrites {
   bool finish(PersistBatch& batch, const HardState& hard_state, Index commit_index, Instant now) {
     ANCHOR_ASSERT(batch.id == next_ && stored_commit_index_ <= commit_index);
     ANCHOR_ASSERT(batch.entries.empty() || commit_index <= batch.entries.back().index);
-    if (hard_state_write_ == next_) batch.hard_state = hard_state;
+    if (std::exchange(noted_, false) || hard_state_write_ == next_) batch.hard_state = hard_state;
     const bool unstored = commit_index > stored_commit_index_ || batch.rewrites_log;
     if (!unstored) commit_index_due_.reset();
     if (unstored && !commit_index_due_) commit_index_due_ = now + kCommitIndexDelay;
@@ -113,6 +115,7 @@ class DiskWrites {
   Duration hard_state_time_{};
   Instant hard_state_stored_{};
   bool requested_ = false;
+  bool noted_ = false;
   Index stored_commit_index_;
   std::optional<Instant> commit_index_due_;
 };

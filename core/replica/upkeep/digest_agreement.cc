@@ -13,6 +13,11 @@ void report_distrust(ReplicaState& replica, const char* reason) {
       raft::StateDistrusted{replica.raft.term(), replica.applied_index, reason});
 }
 
+bool tells_of_new_copy(const raft::Event& event) {
+  const auto* sent = std::get_if<raft::SnapshotSent>(&event);
+  return sent != nullptr && sent->installed;
+}
+
 }  // namespace
 
 void DigestAgreement::begin(Instant now) {
@@ -27,7 +32,13 @@ bool DigestAgreement::voters_differ(const raft::Configuration& configuration) co
   std::optional<std::uint64_t> first;
   return std::ranges::any_of(leading_->reports, [&](const auto& report) {
     return configuration.is_voter(report.first) &&
-           report.second != *(first = first.value_or(report.second));
+           report.second.digest != *(first = first.value_or(report.second.digest));
+  });
+}
+
+bool DigestAgreement::all_voters_reported(const raft::Configuration& configuration) const {
+  return std::ranges::all_of(configuration.members, [&](const raft::Member& member) {
+    return !configuration.is_voter(member.id) || leading_->reports.contains(member.id);
   });
 }
 
@@ -46,17 +57,18 @@ Instant DigestAgreement::check_due() const {
 bool DigestAgreement::take_check_due(Instant now) {
   if (!leading_ || leading_->patience_ends || now < check_due()) return false;
   leading_->next_check = now + interval_;
-  return leading_->compare;
+  return leading_->compare || leading_->open;
 }
 
 void DigestAgreement::published(raft::Index index, Instant now) {
   leading_->open = index;
+  leading_->compare = false;
   leading_->published = now;
   leading_->reports.clear();
 }
 
-void DigestAgreement::report(const raft::ServerId& from, raft::Index index, std::uint64_t digest) {
-  if (leading_ && leading_->open == index) leading_->reports[from] = digest;
+void DigestAgreement::report(const raft::ServerId& from, const raft::DigestReport& report) {
+  if (leading_ && leading_->open == report.index) leading_->reports[from] = report;
 }
 
 std::optional<kv::JudgeDigest> DigestAgreement::take_verdict(
@@ -64,21 +76,24 @@ std::optional<kv::JudgeDigest> DigestAgreement::take_verdict(
   if (!leading_ || !leading_->open) return std::nullopt;
   const auto& reports = leading_->reports;
   const auto judged = [&](std::optional<std::uint64_t> digest) {
-    leading_->compare = !digest;
+    leading_->compare |= !digest;
     leading_->patience_ends.reset();
     return kv::JudgeDigest{std::exchange(leading_->open, std::nullopt)->value(), digest};
   };
+  const bool unanimous = all_voters_reported(configuration) && !voters_differ(configuration);
   bool possible = false;
-  for (const auto& [reporter, digest] : reports) {
-    const auto has_it = [&](const raft::ServerId& id) {
+  for (const auto& [reporter, report] : reports) {
+    const std::uint64_t digest = report.digest;
+    if (unanimous && configuration.is_voter(reporter)) return judged(digest);
+    const auto witnesses_it = [&](const raft::ServerId& id) {
       const auto found = reports.find(id);
-      return found != reports.end() && found->second == digest;
+      return found != reports.end() && found->second.digest == digest && !found->second.may_be_copy;
     };
-    const auto may_have_it = [&](const raft::ServerId& id) {
-      return has_it(id) || !reports.contains(id);
+    const auto may_witness_it = [&](const raft::ServerId& id) {
+      return witnesses_it(id) || !reports.contains(id);
     };
-    if (raft::is_quorum(configuration, has_it)) return judged(digest);
-    possible = possible || raft::is_quorum(configuration, may_have_it);
+    if (raft::is_quorum(configuration, witnesses_it)) return judged(digest);
+    possible = possible || raft::is_quorum(configuration, may_witness_it);
   }
   if (!reports.contains(self) || !voters_differ(configuration)) {
     leading_->patience_ends.reset();
@@ -94,6 +109,8 @@ std::optional<kv::JudgeDigest> DigestAgreement::take_verdict(
 void DigestAgreement::applied(const kv::CommandResult& result) {
   if (const auto* noted = std::get_if<kv::DigestNoted>(&result)) {
     noted_ = *noted;
+    // The checkpoint covers the changes that were applied since it was published.
+    if (leading_ && leading_->open == raft::Index(noted->number)) leading_->compare = false;
   } else {
     state_changed();
   }
@@ -101,11 +118,11 @@ void DigestAgreement::applied(const kv::CommandResult& result) {
 
 void DigestAgreement::send_report(ReplicaState& replica) {
   if (!noted_) return;
-  const raft::Index index(noted_->number);
+  const raft::DigestReport own{raft::Index(noted_->number), noted_->digest, replica.may_be_copy()};
   if (replica.raft.is_leader()) {
-    report(replica.raft.state().self.id, index, noted_->digest);
+    report(replica.raft.state().self.id, own);
   } else if (replica.leader) {
-    replica.raft.send(replica.leader->peer, raft::DigestReport{index, noted_->digest});
+    replica.raft.send(replica.leader->peer, own);
   }
   noted_.reset();
 }
@@ -113,12 +130,14 @@ void DigestAgreement::send_report(ReplicaState& replica) {
 void DigestAgreement::receive(const ReplicaState& replica, const raft::Message& message,
                               const raft::DigestReport& received) {
   if (message.term != replica.raft.term()) return;
-  report(message.from.id, received.index, received.digest);
+  report(message.from.id, received);
 }
 
 // A leader whose own state is known to be wrong publishes nothing: it transfers leadership.
 void DigestAgreement::propose(ReplicaState& replica) {
   const raft::Raft& raft = replica.raft;
+  // A follower's copy becomes a witness by the next verdict, which an idle cluster would not seek.
+  if (std::ranges::any_of(raft.state().output.events, tells_of_new_copy)) state_changed();
   if (!raft.is_leader() || raft.paused() || raft.state().needs_snapshot()) return;
   if (leading_ && leading_->open)
     leading_->slowness = raft::wait_for_slowest(raft.state(), std::get<raft::Leader>(raft.role()));
@@ -137,6 +156,13 @@ std::optional<Instant> DigestAgreement::deadline(const ReplicaState& replica) co
   return due();
 }
 
+// A snapshot that replaces a wrong or dropped state may lie below the stored commit index, where a
+// start would take it for this server's own. So the note is stored before that snapshot comes.
+void note_copy(ReplicaState& replica) {
+  const bool is_copy = replica.may_be_copy() || replica.raft.state().needs_snapshot();
+  replica.raft.note_copy(is_copy && replica.store.settings().has(kv::Capability::kNotedCopies));
+}
+
 void report_no_majority(ReplicaState& replica) {
   report_distrust(replica,
                   "no majority of the members has the same data; remove members known to be wrong");
@@ -145,6 +171,8 @@ void report_no_majority(ReplicaState& replica) {
 void apply_verdict(ReplicaState& replica, const kv::DigestJudged& judged) {
   switch (judged.verdict) {
     case kv::DigestVerdict::kAgrees:
+      if (raft::Index(replica.store.digest_check().number) >= replica.copied_index)
+        replica.copied_index = {};
       return replica.raft.set_no_majority(false);
     case kv::DigestVerdict::kDiffers:
       replica.raft.set_no_majority(false);

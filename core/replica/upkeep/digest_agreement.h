@@ -18,6 +18,11 @@ namespace anchor {
 // digest of its state and reports it to the leader. The leader then publishes the majority's digest
 // (kv::JudgeDigest). Each replica, including the leader and those that were absent meanwhile,
 // compares its own digest with this one when it applies that entry.
+//
+// A snapshot copies a state, also a wrong one. If copies counted, one fault could make a majority,
+// and the right state would be replaced. So a state that may be a copy is no witness: it counts
+// only if all voters report the same digest, so that the verdict condemns none of them. Without a
+// verdict the replicas keep serving, unless reports differ.
 class DigestAgreement {
  public:
   // `interval` is the time between two checkpoints. If voters report different digests, the leader
@@ -54,7 +59,7 @@ class DigestAgreement {
   bool take_check_due(Instant now);
   void published(raft::Index index, Instant now);
   // Records a replica's digest. A report for any checkpoint but the last one is ignored.
-  void report(const raft::ServerId& from, raft::Index index, std::uint64_t digest);
+  void report(const raft::ServerId& from, const raft::DigestReport& report);
   // Returns the verdict on the last checkpoint, once, as soon as it is known. `self` is this
   // leader.
   std::optional<kv::JudgeDigest> take_verdict(const raft::Configuration& configuration,
@@ -63,11 +68,12 @@ class DigestAgreement {
  private:
   struct Leading {
     Instant next_check;
-    bool compare = true;  // the state has changed, or the last checkpoint led to no agreement
+    // The state has changed since the last checkpoint, or that has found no majority.
+    bool compare = true;
     // The last checkpoint, until there is a verdict.
     std::optional<raft::Index> open{};
     Instant published{};
-    std::map<raft::ServerId, std::uint64_t> reports{};
+    std::map<raft::ServerId, raft::DigestReport> reports{};
     // Set only while the reports of voters differ.
     std::optional<Instant> patience_ends{};
     // What the slowest voter adds to the patience.
@@ -76,6 +82,7 @@ class DigestAgreement {
 
   Instant check_due() const;
   bool voters_differ(const raft::Configuration& configuration) const;
+  bool all_voters_reported(const raft::Configuration& configuration) const;
 
   Duration interval_;
   Duration patience_;
@@ -86,6 +93,8 @@ class DigestAgreement {
 
 // Applies a verdict: records in `replica` whether its state can be trusted.
 void apply_verdict(ReplicaState& replica, const kv::DigestJudged& judged);
+// Lets the next start know whether the state may be a copy. Call at the end of each step.
+void note_copy(ReplicaState& replica);
 // Tells the operator of the verdict that no majority has the same state.
 void report_no_majority(ReplicaState& replica);
 

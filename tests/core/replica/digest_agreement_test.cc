@@ -35,7 +35,10 @@ class Agreement : public testing::Test {
   }
 
   void report(int from, std::uint64_t digest, raft::Index point = kPoint) {
-    leader_.report(id_of(from), point, digest);
+    leader_.report(id_of(from), {point, digest});
+  }
+  void report_copy(int from, std::uint64_t digest) {
+    leader_.report(id_of(from), {.index = kPoint, .digest = digest, .may_be_copy = true});
   }
   auto verdict(int count) { return leader_.take_verdict(voters(count), id_of(1), now_); }
 
@@ -73,6 +76,40 @@ TEST_F(Agreement, IgnoresReportsOfLearners) {
   report(8, 5);  // a learner
   report(9, 5);
   EXPECT_FALSE(verdict(3));
+}
+
+TEST_F(Agreement, IsNotWonByStateAndItsCopy) {
+  report(1, 6);
+  report_copy(3, 6);
+  EXPECT_FALSE(verdict(3));
+  report(2, 5);
+  EXPECT_EQ(verdict(3), kv::JudgeDigest{.number = kPoint.value()});
+}
+
+TEST_F(Agreement, IsWonByQuorumOfWitnessesAgainstCopy) {
+  report(1, 5);
+  report_copy(3, 6);
+  EXPECT_FALSE(verdict(3));
+  report(2, 5);
+  EXPECT_EQ(verdict(3), (kv::JudgeDigest{kPoint.value(), 5}));
+}
+
+TEST_F(Agreement, CountsCopiesIfAllVotersAgree) {
+  report_copy(1, 5);
+  report_copy(2, 5);
+  report(9, 6);  // a learner
+  EXPECT_FALSE(verdict(3));
+  report_copy(3, 5);
+  EXPECT_EQ(verdict(3), (kv::JudgeDigest{kPoint.value(), 5}));
+}
+
+TEST_F(Agreement, DoesNotFailWhileCopyAgreesAndVoterIsSilent) {
+  report(1, 5);
+  report_copy(2, 5);
+  EXPECT_FALSE(verdict(3));
+  now_ += kInterval;
+  EXPECT_FALSE(verdict(3));
+  EXPECT_TRUE(leader_.take_check_due(now_));
 }
 
 TEST_F(Agreement, FailsWhenNoMajorityIsPossible) {
@@ -132,8 +169,8 @@ TEST_F(Agreement, DelaysNextCheckEvenWithShortInterval) {
   now_ += kPatience - 1ms;
   EXPECT_FALSE(often.take_check_due(now_));
   EXPECT_EQ(often.due(), now_ + 1ms);
-  often.report(id_of(1), kPoint, 5);
-  often.report(id_of(2), kPoint, 5);
+  often.report(id_of(1), {kPoint, 5});
+  often.report(id_of(2), {kPoint, 5});
   EXPECT_TRUE(often.take_verdict(voters(3), id_of(1), now_));
 }
 
@@ -176,6 +213,15 @@ TEST_F(Agreement, IsNotCheckedAgainBeforeStateChanges) {
   EXPECT_FALSE(leader_.take_check_due(now_));
   now_ += kInterval;
   EXPECT_TRUE(leader_.take_check_due(now_));
+}
+
+TEST_F(Agreement, IsCheckedAgainIfStateChangesBeforeVerdict) {
+  leader_.applied(kv::DigestNoted{kPoint.value(), 5});
+  leader_.applied(kv::PutDone{});
+  report(1, 5);
+  report(2, 5);
+  EXPECT_TRUE(verdict(3));
+  EXPECT_TRUE(leader_.take_check_due(now_ + kInterval));
 }
 
 TEST_F(Agreement, IsCheckedAgainAfterFailure) {
@@ -314,6 +360,29 @@ TEST_F(Digests, ServerThatDiffersRecoversFromSnapshot) {
   EXPECT_EQ(servers_[3].store().digest(), servers_[1].store().digest());
   EXPECT_TRUE(write(3));
   EXPECT_EQ(servers_[3].store().digest(), servers_[1].store().digest());
+}
+
+TEST_F(Digests, RepairedServerDoesNotOutvoteRightStateWithItsSource) {
+  servers_[3].damage();
+  check();
+  reinstall(1, 3);
+  servers_[1].damage();
+  servers_[3].damage();  // as if the snapshot had carried the leader's damage
+  check();
+  EXPECT_EQ(servers_[2].replica().raft().state().hard_state.distrusted, raft::Index());
+  for (int server = 1; server <= 3; ++server) EXPECT_TRUE(refuses(server));
+}
+
+TEST_F(Digests, RepairedServerBecomesWitnessAgainInIdleCluster) {
+  servers_[3].damage();
+  check();
+  reinstall(1, 3);
+  check();
+  servers_[2].damage();
+  write(1);
+  check();
+  EXPECT_TRUE(refuses(2));
+  EXPECT_TRUE(reads(3));
 }
 
 TEST_F(Digests, OlderSnapshotDoesNotRestoreTrust) {
