@@ -26,7 +26,7 @@ anchor_sim_embed(page_files report/page/*)
 anchor_sim_embed(lesson_files lessons/*.trace)
 
 # Simulations spend their time here.
-file(GLOB sources CONFIGURE_DEPENDS world/*.cc model/*.cc checks/*.cc actors/*.cc)
+file(GLOB sources CONFIGURE_DEPENDS world/*.cc model/*.cc checks/*.cc actors/*.cc search/*.cc)
 add_library(anchor_sim_lib STATIC ${sources})
 target_link_libraries(anchor_sim_lib PUBLIC anchor_core PRIVATE anchor_warnings)
 anchor_compile_together(anchor_sim_lib)

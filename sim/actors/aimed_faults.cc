@@ -31,12 +31,12 @@ void AimedFaults::stepped(const Node& node, const std::vector<Input>& /*inputs*/
       !output.snapshot_parts.empty() && output.snapshot_parts[0].offset == 0;
   // Saves are much more frequent than the other moments.
   const bool saves = output.snapshot_save && draw(16) == 0;
-  if (truncates || begins_receiving || saves || std::ranges::any_of(output.events, is_a_moment))
-    aim_at(node.number);
+  const bool matters =
+      truncates || begins_receiving || saves || std::ranges::any_of(output.events, is_a_moment);
+  if (matters && draw(100) < mix_.aimed_percent) aim_at(node.number);
 }
 
 void AimedFaults::aim_at(std::size_t server) {
-  if (draw(100) >= mix_.aimed_percent) return;
   const Background& background = mix_.background;
   const Duration soon =
       draw(2) == 0 ? Duration() : up_to(2 * (background.delay_most + background.disk_most));

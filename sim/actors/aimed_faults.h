@@ -20,11 +20,11 @@ class AimedFaults final : private Witness {
 
   void start();
   void stop() { stopped_ = true; }
+  // Strikes the server, or disturbs what it has begun, within the next few messages and writes.
+  void aim_at(std::size_t server);
 
  private:
   void stepped(const Node& node, const std::vector<Input>& inputs, const Output& output) override;
-  // Strikes the server, or disturbs what it has begun, within the next few messages and writes.
-  void aim_at(std::size_t server);
   void strike(Server server);
   std::uint64_t draw(std::uint64_t bound) { return choices_.below(bound, Stream::kAim); }
   Duration up_to(Duration longest) { return choices_.between(0us, longest, Stream::kAim); }

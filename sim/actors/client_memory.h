@@ -31,6 +31,7 @@ struct ClientMemory {
   LockAcquired locked{};       // token zero if the client holds none
   ReleaseLock last_release{};  // of the last lock that it held
   std::optional<RequestBody> old_request{};
+  std::optional<kv::Revision> listed{};  // of which the client wants to read more
 
  private:
   void learn(const kv::CommandResult& result);

@@ -7,6 +7,12 @@ namespace anchor::sim {
 
 Driver::Driver(const Setup& setup) : world_(setup) {
   world_.add_witness(*this);
+  // The last witness is told first.
+  world_.add_witness(expiry_checks_);
+  world_.add_witness(service_checks_);
+  world_.add_witness(disturbances_);
+  world_.add_witness(request_checks_);
+  world_.add_witness(timer_checks_);
   world_.add_witness(checks_);
   world_.add_witness(repair_checks_);
   world_.add_witness(force_checks_);

@@ -7,11 +7,16 @@
 
 #include "sim/checks/all_checks.h"
 #include "sim/checks/blockage_checks.h"
+#include "sim/checks/disturbances.h"
+#include "sim/checks/expiry_checks.h"
 #include "sim/checks/force_checks.h"
 #include "sim/checks/neighbour_checks.h"
 #include "sim/checks/renewal_checks.h"
 #include "sim/checks/repair_checks.h"
+#include "sim/checks/request_checks.h"
+#include "sim/checks/service_checks.h"
 #include "sim/checks/steady_checks.h"
+#include "sim/checks/timer_checks.h"
 #include "sim/checks/work_checks.h"
 #include "sim/world/choices.h"
 #include "sim/world/event_queue.h"
@@ -59,6 +64,10 @@ class Driver final : private Witness {
 
   // If set, it is called when the check of the recovery begins.
   std::function<void(const Load&)> before_recovery;
+  // Set while the run can take another future. The function gives the actors a new seed, aims a
+  // fault at the server, and ends the faults a little later. The world keeps its seed, so that a
+  // trace can repeat the run. Call it when the server has stepped.
+  std::function<void(std::size_t server, std::uint64_t seed)> branch_off;
 
  private:
   void answered(const Node& node, RequestId id, const Outcome* outcome) override;
@@ -72,6 +81,11 @@ class Driver final : private Witness {
   NeighbourChecks neighbour_checks_;
   RenewalChecks renewal_checks_{world_, checks_.checker().leases()};
   WorkChecks work_checks_{world_.setup()};
+  TimerChecks timer_checks_;
+  RequestChecks request_checks_{checks_.checker()};
+  Disturbances disturbances_{world_, checks_.checker()};
+  ServiceChecks service_checks_{world_, checks_.checker(), disturbances_, checks_.excuses()};
+  ExpiryChecks expiry_checks_{world_, checks_.checker(), disturbances_};
   SteadyChecks steady_checks_{world_};
   BlockageChecks blockage_checks_{world_};
   Instant limit_ = Instant::max();

@@ -41,8 +41,8 @@ void FaultInjector::start() {
         SlowDisk{any_node(), faults_.slow_disk_most, up_to(faults_.slow_disks.longest)});
   });
   repeat(faults_.disk_shortages, [this] { shortage(); });
-  repeat(faults_.damages,
-         [this] { driver_.perform(Damage{any_node(), draw(2) == 0, up_to(500ms)}); });
+  repeat(faults_.purges, [this] { driver_.perform(Purge{any_node()}); });
+  repeat(faults_.damages, [this] { damage(); });
   repeat(faults_.rots, [this] { rot(); });
   repeat(faults_.torn_commits, [this] { tear_commits(); });
   repeat(faults_.forced_starts, [this] { force(); });
@@ -68,11 +68,20 @@ void FaultInjector::start() {
 
 void FaultInjector::repeat(const Episodes& episodes, std::function<void()> begin) {
   if (episodes.every == Duration{}) return;
+  kinds_.push_back(std::move(begin));
+  later(episodes, kinds_.size() - 1);
+}
+
+void FaultInjector::later(const Episodes& episodes, std::size_t kind) {
   const Duration wait = choices_.between(0us, 2 * episodes.every, Stream::kFaultTime);
-  driver_.after(wait, [this, &episodes, begin = std::move(begin)] {
-    begin();
-    repeat(episodes, begin);
+  driver_.after(wait, [this, &episodes, kind] {
+    kinds_[kind]();
+    later(episodes, kind);
   });
+}
+
+void FaultInjector::act_now() {
+  if (!kinds_.empty()) kinds_[draw(kinds_.size())]();
 }
 
 Duration FaultInjector::up_to(Duration longest) {
@@ -206,6 +215,15 @@ void FaultInjector::shortage() {
   for (std::size_t node = 0; node < driver_.size(); ++node) begin({node});
 }
 
+// Mostly waits until the servers have confirmed their states. Otherwise the cluster would usually
+// have no majority of witnesses, and stop for the rest of the run.
+void FaultInjector::damage() {
+  const bool is_confirmed = std::ranges::all_of(driver_.world().nodes(), [&](const Node& node) {
+    return !node.disk || (node.up() && driver_.checks().verdicts().is_right_witness(node));
+  });
+  if (is_confirmed || draw(8) == 0) driver_.perform(Damage{any_node(), draw(2) == 0, up_to(500ms)});
+}
+
 // Mostly waits for the last repair: a cluster with too much damage stops.
 void FaultInjector::rot() {
   const bool waits = std::ranges::any_of(driver_.world().nodes(), &Node::needs_repair);
@@ -330,27 +348,47 @@ void FaultInjector::vanish() {
   }
 }
 
+// Each limit differs from the setup's on a third of the servers.
+OwnLimits FaultInjector::any_limits() {
+  const auto sometimes = [this]<typename T>(T least, T most) {
+    return draw(3) == 0 ? std::optional(choices_.scaled(least, most, Stream::kFault))
+                        : std::nullopt;
+  };
+  const Duration heartbeat = mix_.raft.heartbeat_interval;
+  return {
+      .heartbeat_interval = sometimes(heartbeat / 2, heartbeat),
+      .digest_interval = sometimes(mix_.digest_interval / 4, mix_.digest_interval * 4),
+      .append_bytes = sometimes(1UL, 1UL << 20),
+      .window_messages = sometimes(1UL, 256UL),
+      .snapshot_bytes = sometimes(std::max(mix_.snapshot_bytes / 8, 100UL), mix_.snapshot_bytes),
+      .apply_bytes = sometimes(1UL, 1UL << 20),
+      .work_per_step = sometimes(1UL, 64UL << 10)};
+}
+
 void FaultInjector::configure(std::size_t node) {
-  const Duration usual = mix_.raft.election_timeout;
+  // The check of the recovery lasts for dozens of the longest timeouts.
+  const Duration longest = std::max<Duration>(2 * mix_.raft.election_timeout, 1200ms);
+  const Configure& before = driver_.node(node).options;
   Configure options{{node}};
-  const std::uint64_t kind = mix_.election_timeouts_differ ? draw(3) : 0;
-  if (kind == 1) options.election_timeout = 2 * usual;
-  // Half of the timeout, if that leaves time for several heartbeats.
-  if (kind == 2 && 3 * mix_.raft.heartbeat_interval < usual / 2)
-    options.election_timeout = usual / 2;
+  if (mix_.options_differ && draw(3) != 0) {
+    if (draw(2) == 0) {
+      const Duration shortest = 3 * mix_.raft.heartbeat_interval + 2ms;
+      options.election_timeout = std::chrono::floor<std::chrono::milliseconds>(
+          choices_.scaled(shortest, longest, Stream::kFault));
+    }
+    if (draw(8) == 0) options.leader_priority = 1 + draw(2);
+    options.limits = any_limits();
+  }
   if (driver_.now() < Instant(mix_.old_versions_until) && draw(3) == 0)
     options.feature_level = kv::kOldestPeerLevel;
-  const Configure& before = driver_.node(node).options;
-  if (options.election_timeout == before.election_timeout &&
-      options.feature_level == before.feature_level)
-    return;
+  if (options.has_options_of(before)) return;
   driver_.perform(options);
   if (driver_.now() == Instant()) driver_.perform(Crash{.server = {node}, .down = 0s});
 }
 
 // Gives the servers other options at first, and from time to time for their next start.
 void FaultInjector::vary_options() {
-  if (!mix_.election_timeouts_differ && driver_.now() > Instant(mix_.old_versions_until)) return;
+  if (!mix_.options_differ && driver_.now() > Instant(mix_.old_versions_until)) return;
   for (std::size_t node = 0; node < driver_.size(); ++node) configure(node);
   driver_.after(2s, [this] { vary_options(); });
 }

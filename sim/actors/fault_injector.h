@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <vector>
 
 #include "sim/actors/driver.h"
 #include "sim/actors/profile.h"
@@ -16,9 +17,12 @@ class FaultInjector {
       : mix_(mix), faults_(mix.faults), driver_(driver), users_(users), choices_(choices) {}
 
   void start();
+  // Causes one of the mix's kinds of faults, if it has any. Requires: start() was called.
+  void act_now();
 
  private:
   void repeat(const Episodes& episodes, std::function<void()> begin);
+  void later(const Episodes& episodes, std::size_t kind);
   std::uint64_t draw(std::uint64_t bound) { return choices_.below(bound, Stream::kFault); }
   // Returns whole milliseconds, which are easier to read in a trace.
   Duration up_to(Duration longest);
@@ -31,6 +35,7 @@ class FaultInjector {
   Crash any_crash(const Episodes& episodes);
   void crash_untimely();
   void shortage();
+  void damage();
   void rot();
   void tear_commits();
   void give_up_commit(Server server);
@@ -38,6 +43,7 @@ class FaultInjector {
   void lose_power_twice();
   void force();
   void vanish();
+  OwnLimits any_limits();
   void configure(std::size_t node);
   void vary_options();
 
@@ -46,6 +52,7 @@ class FaultInjector {
   Driver& driver_;
   Users& users_;
   Choices& choices_;
+  std::vector<std::function<void()>> kinds_;
   std::uint64_t crowds_ = 0;
 };
 

@@ -30,7 +30,7 @@ void Operator::start() {
 }
 
 void Operator::act_now() {
-  if (mix_.faults.changes.every != Duration{} && !stopped_) act();
+  if (!stopped_) mix_.faults.changes.every != Duration{} ? act() : transfer();
 }
 
 // Under a leader, a repair is so short that other changes hardly ever meet one.

@@ -20,7 +20,7 @@ class Operator {
   Operator(const Mix& mix, Driver& driver, Users& users, Choices& choices);
 
   void start();
-  // Changes a member or the leader, unless this mix has no such changes or they have stopped.
+  // Changes a member or the leader; in a mix without such changes, only the leader.
   void act_now();
   // Sends no new requests. Those that were sent may still take effect.
   void stop() { stopped_ = true; }

@@ -15,6 +15,16 @@ T one_of(const T (&values)[N], Choices& choices) {
   return values[choices.below(N, Stream::kMix)];
 }
 
+std::uint64_t scaled(std::uint64_t least, std::uint64_t most, Choices& choices) {
+  return choices.scaled(least, most, Stream::kMix);
+}
+
+// Returns a limit that simulations reach; one time in four the usual one, which they do not.
+std::uint64_t limit(std::uint64_t usual, std::uint64_t least, std::uint64_t most,
+                    Choices& choices) {
+  return choices.below(4, Stream::kMix) == 0 ? usual : scaled(least, most, choices);
+}
+
 void add_access_control(Mix& mix, Choices& choices) {
   mix.access_changes_every = choices.between(100ms, 1s, Stream::kAccess);
 }
@@ -32,25 +42,24 @@ Mix draw_cluster(Choices& choices) {
   mix.nodes = one_of({3, 3, 5, 5, 4, 2, 1, 7}, choices);
   mix.clients = 1 + choices.below(8, Stream::kMix);
   mix.watchers = choices.below(4, Stream::kMix);
-  mix.keys = one_of({1, 2, 2, 8, 8, 32, 32, 100}, choices);
+  mix.keys = scaled(1, 100, choices);
   mix.think_most = one_of({20ms, 50ms, 200ms}, choices);
-  mix.value_bytes_most = one_of({16, 64, 400}, choices);
+  mix.value_bytes_most = scaled(8, 600, choices);
   mix.reads = one_of({35, 35, 85}, choices);
   mix.lease_reads = one_of({30, 30, 90}, choices);
   const Duration timeout = one_of({150ms, 300ms, 300ms, 1000ms}, choices);
   mix.raft.election_timeout = timeout;
   mix.raft.heartbeat_interval = timeout / static_cast<int>(4 + choices.below(6, Stream::kMix));
-  // Small limits, so that simulations reach them.
-  mix.raft.append_bytes = one_of({1 << 20, 4096, 512, 1}, choices);
-  mix.raft.window_messages = one_of({256, 16, 3, 1}, choices);
-  mix.raft.window_bytes = one_of({16 << 20, 8192}, choices);
-  mix.raft.uncommitted_bytes = one_of({64 << 20, 64 << 20, 16 << 10}, choices);
-  mix.apply_bytes = one_of({1 << 20, 1000, 1}, choices);
+  mix.raft.append_bytes = limit(1 << 20, 16, 8192, choices);
+  mix.raft.window_messages = limit(256, 1, 16, choices);
+  if (coin(choices)) mix.raft.window_bytes = scaled(2 << 10, 32 << 10, choices);
+  if (coin(choices)) mix.raft.uncommitted_bytes = limit(64 << 20, 16 << 10, 64 << 10, choices);
+  mix.apply_bytes = limit(1 << 20, 8, 4096, choices);
   // So little that followers get entries from the disk in every run.
-  mix.raft.tail_bytes = one_of({0, 0, 100, 2000}, choices);
-  mix.work_per_step = std::array{1U, 1U, 40U, 64U << 10}[choices.below(4, Stream::kSlices)];
-  mix.waiting_requests = one_of({100'000, 100'000, 60}, choices);
-  mix.waiting_bytes = one_of({128 << 20, 128 << 20, 50'000}, choices);
+  mix.raft.tail_bytes = coin(choices) ? 0 : scaled(50, 2000, choices);
+  mix.work_per_step = limit(64 << 10, 1, 64, choices);
+  mix.waiting_requests = coin(choices) ? limit(100'000, 60, 200, choices) : 100'000;
+  if (coin(choices)) mix.waiting_bytes = limit(128 << 20, 50'000, 200'000, choices);
   mix.digest_interval = one_of({500ms, 2000ms, 10'000ms}, choices);
   if (choices.below(4, Stream::kConditions) != 0) mix.raft.ping_interval = 1s;
   if (choices.below(5, Stream::kAccess) < 2) add_access_control(mix, choices);
@@ -60,9 +69,9 @@ Mix draw_cluster(Choices& choices) {
 
 // Small snapshots, so that there are many.
 void add_snapshots(Mix& mix, Choices& choices) {
-  mix.snapshot_bytes = one_of({1 << 10, 10 << 10, 100 << 10}, choices);
-  mix.raft.trailing_bytes = one_of({0, 1 << 10, 10 << 10}, choices);
-  mix.raft.snapshot_chunk_bytes = one_of({100, 1000, 256 << 10}, choices);
+  mix.snapshot_bytes = scaled(1 << 10, 64 << 10, choices);
+  mix.raft.trailing_bytes = coin(choices) ? 0 : scaled(256, 16 << 10, choices);
+  mix.raft.snapshot_chunk_bytes = limit(256 << 10, 100, 4000, choices);
   // Many chunks in flight, but few enough that resending them does not look like an endless loop.
   const std::uint64_t wide = 200 * mix.raft.snapshot_chunk_bytes;
   mix.raft.snapshot_window_bytes = one_of<std::uint64_t>({1, 2000, wide}, choices);
@@ -70,6 +79,7 @@ void add_snapshots(Mix& mix, Choices& choices) {
   mix.long_log_bytes = one_of({0, 4, 1000}, choices) * mix.snapshot_bytes;
   mix.two_states_bytes = one_of<std::uint64_t>({UINT64_MAX, UINT64_MAX, 0, 20'000}, choices);
   mix.background.damaged_record_ppm = one_of({0, 0, 10'000, 200'000}, choices);
+  if (coin(choices) && coin(choices)) mix.faults.purges = {.every = 3s, .longest = {}};
   if (choices.below(2, Stream::kFailedSaves) == 0) mix.background.failed_save_ppm = 300'000;
   if (!coin(choices)) return;
   // With a small limit for the log, snapshots are sent fast. Otherwise the leader would delay
@@ -119,7 +129,7 @@ void add_network_faults(Mix& mix, Choices& choices) {
   if (coin(choices)) {
     faults.partitions = {.every = one_of({500ms, 2000ms, 5000ms}, choices),
                          .longest = one_of({500ms, 2000ms, 8000ms}, choices)};
-    faults.crowd = one_of({0, 0, 10, 200}, choices);
+    faults.crowd = coin(choices) ? 0 : scaled(4, 256, choices);
   }
   if (coin(choices)) faults.resets = {.every = one_of({100ms, 1000ms}, choices), .longest = {}};
   if (coin(choices)) faults.intercepts = {.every = one_of({50ms, 500ms}, choices), .longest = {}};
@@ -147,9 +157,11 @@ void add_node_faults(Mix& mix, Choices& choices) {
   mix.background.slice_most = std::array{0us, 300us, 10'000us}[choices.below(3, Stream::kSlices)];
   if (coin(choices)) mix.background.drift_ppm = one_of({1'000, 10'000, 50'000, 200'000}, choices);
   mix.background.drift_at_bound = coin(choices);
+  mix.background.single_inputs = coin(choices) && coin(choices);
+  mix.options_differ = coin(choices);
   if (choices.below(3, Stream::kWallClocks) == 0)
     faults.wrong_wall_clocks = {.every = 3s, .longest = 3600s};
-  // Rarely, since nothing that depends on clocks is promised then.
+  // Rarely, since nothing that depends on clocks is promised after the first jump.
   if (coin(choices) && coin(choices)) {
     faults.clock_jumps = {.every = 2000ms, .longest = one_of({50ms, 2000ms}, choices)};
     mix.clock_jumps = true;
@@ -207,20 +219,21 @@ void add_compression(Mix& mix, Choices& choices) {
 
 Mix with_sound_clocks(Mix mix) {
   mix.raft.max_clock_drift_ppm = std::max(mix.raft.max_clock_drift_ppm, mix.background.drift_ppm);
-  if (!clocks_sound(mix)) mix.lease_reads = 0;
   return mix;
 }
 
-void add_wrong_states(Mix& mix, Duration every) {
-  mix.raft.trailing_bytes = mix.raft.log_bytes = 1 << 30;
-  mix.background.damaged_record_ppm = 0;
+void add_wrong_states(Mix& mix, Duration every, Choices& choices) {
+  // With whole logs, a wrong state spreads to no other server.
+  if (coin(choices)) {
+    mix.raft.trailing_bytes = mix.raft.log_bytes = 1 << 30;
+    mix.background.damaged_record_ppm = 0;
+  }
   mix.old_versions_until = {};
   mix.damaged_states = true;
   mix.faults.damages = {.every = every, .longest = {}};
 }
 
-// Damages one state at a time, so that a majority is always right. Logs are kept whole: a server
-// that lacks entries might be sent a snapshot of a state whose damage has not been detected yet.
+// Damages the states of a minority, which snapshots may copy before the damage is detected.
 Mix draw_damage(Choices& choices) {
   Mix mix = draw_cluster(choices);
   mix.nodes = one_of({3, 3, 5}, choices);
@@ -229,7 +242,7 @@ Mix draw_damage(Choices& choices) {
   if (coin(choices)) add_network_faults(mix, choices);
   if (coin(choices)) add_node_faults(mix, choices);
   if (coin(choices)) add_disk_faults(mix, choices);
-  add_wrong_states(mix, one_of({1000ms, 4000ms}, choices));
+  add_wrong_states(mix, one_of({1000ms, 4000ms}, choices), choices);
   return with_sound_clocks(mix);
 }
 
@@ -316,6 +329,8 @@ Mix draw_brief(Choices& choices) {
   background.loss_ppm = one_of({0, 0, 20'000}, choices);
   background.damaged_record_ppm = one_of({0, 0, 50'000}, choices);
   background.failed_save_ppm = one_of({0, 0, 100'000}, choices);
+  background.single_inputs = coin(choices) && coin(choices);
+  mix.options_differ = choices.below(8, Stream::kMix) == 0;
   mix.aimed_percent = one_of({15, 30, 45}, choices);
   Faults& faults = mix.faults;
   faults.changes = {.every = one_of({50ms, 150ms}, choices), .longest = 100ms};
@@ -328,7 +343,7 @@ Mix draw_brief(Choices& choices) {
   if (choices.below(8, Stream::kAim) == 0) {
     mix.nodes = std::max<std::size_t>(mix.nodes, 3);
     mix.digest_interval = 200ms;
-    add_wrong_states(mix, 1s);
+    add_wrong_states(mix, 1s, choices);
     return mix;
   }
   if (choices.below(8, Stream::kAim) == 0) faults.copies = {.every = 500ms, .longest = 1s};
@@ -451,7 +466,6 @@ Mix draw_everything(Choices& choices) {
   if (kind == 1) add_deposed_leaders(mix, choices);
   add_node_faults(mix, choices);
   add_disk_faults(mix, choices);
-  mix.election_timeouts_differ = coin(choices);
   if (coin(choices) && coin(choices)) add_copies(mix, choices);
   if (choices.below(3, Stream::kRepair) == 0) add_rot(mix, choices);
   if (choices.below(2, Stream::kAim) == 0) mix.aimed_percent = 25;
@@ -568,7 +582,7 @@ Mix draw_leases(Choices& choices) {
     mix.background.straggler_ppm = 20'000;
     mix.background.straggler_most = one_of({100ms, 1000ms}, choices);
   }
-  mix.election_timeouts_differ = coin(choices);
+  mix.options_differ = coin(choices);
   return with_sound_clocks(mix);
 }
 
@@ -627,9 +641,9 @@ constexpr std::array kProfiles = {
             draw_steady},
     Profile{"skew",
             "more clock drift than allowed: lease reads break, and the checks must detect it",
-            draw_skew},
+            draw_skew, false},
     Profile{"skew-harm", "the same drift with one key, until a client reads an overwritten value",
-            draw_skew_harm},
+            draw_skew_harm, false},
 };
 
 }  // namespace
@@ -641,6 +655,14 @@ std::string key_name(std::uint64_t number) {
 
 std::span<const Profile> profiles() {
   return kProfiles;
+}
+
+std::vector<const Profile*> sound_profiles() {
+  std::vector<const Profile*> sound;
+  for (const Profile& profile : kProfiles) {
+    if (profile.is_sound) sound.push_back(&profile);
+  }
+  return sound;
 }
 
 const Profile* find_profile(std::string_view name) {

@@ -5,6 +5,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/time.h"
 #include "sim/world/choices.h"
@@ -41,6 +42,7 @@ struct Faults {
   Episodes disk_shortages;  // of disk space or of memory; on one server, or on all
   Episodes clock_jumps;
   Episodes wrong_wall_clocks;
+  Episodes purges;
   Episodes damages;
   Episodes rots;          // of one server's disk, or of a record on each
   Episodes torn_commits;  // on one server, or on some when all crash together
@@ -73,8 +75,8 @@ std::string key_name(std::uint64_t number);
 
 // The cluster, load and faults of one simulation.
 struct Mix : Setup, Load {
-  // Whether a server may start with half or twice the election timeout.
-  bool election_timeouts_differ = false;
+  // Whether each start of a server may have timeouts, limits and a priority of its own.
+  bool options_differ = false;
   // About how often users and roles change. If zero, the cluster has none.
   Duration access_changes_every{};
   // Until this time, some processes report the feature level of the last release.
@@ -94,9 +96,9 @@ struct Mix : Setup, Load {
   Faults faults{};
 };
 
-// Returns whether the run has users and roles. Rights cannot be checked in damaged states.
+// Returns whether the run has users and roles.
 inline bool has_access_control(const Mix& mix) {
-  return mix.access_changes_every != Duration{} && !mix.damaged_states;
+  return mix.access_changes_every != Duration{};
 }
 
 // A named family of mixes, from which each seed draws one. Not every fault is always on, since some
@@ -105,9 +107,12 @@ struct Profile {
   std::string_view name;
   std::string_view description;
   Mix (*draw)(Choices& choices);
+  // Otherwise its runs break promises on purpose.
+  bool is_sound = true;
 };
 
 std::span<const Profile> profiles();
+std::vector<const Profile*> sound_profiles();
 // Returns null if there is no profile of that name.
 const Profile* find_profile(std::string_view name);
 

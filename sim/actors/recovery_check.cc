@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "core/raft/inspect/peer_checks.h"
 #include "core/raft/snapshot.h"
@@ -42,6 +43,7 @@ class RecoveryCheck {
 
  private:
   void await_changes();
+  void drop_priorities();
   bool choose_core();
   bool decides() const;
   bool can_vote_soon(const Node& node) const;
@@ -58,7 +60,8 @@ class RecoveryCheck {
   void wait_until(const Done& done, Duration longest);
   Duration sending_time() const;
   bool settled() const;
-  bool most_states_are_right() const;
+  bool is_wrong(const Node& node) const;
+  bool check_states_heal();
   bool takes_writes() const;
   const Replica* find_leader() const;
   const raft::Raft& core_leader() const;
@@ -71,6 +74,7 @@ class RecoveryCheck {
 
   Driver& driver_;
   const Setup& setup_;
+  Excuses& excuses_ = driver_.checks().excuses();
   Mix mix_;
   Choices choices_{~setup_.seed};
   Users users_{mix_, driver_, choices_};
@@ -83,7 +87,8 @@ class RecoveryCheck {
 
 bool RecoveryCheck::run() {
   await_changes();
-  if (!choose_core()) return false;
+  drop_priorities();
+  if (excuses_.note(Excuses::kNoQuorumWithData, !choose_core())) return false;
   for (const Node& node : driver_.world().nodes()) {
     timeout_ = std::max(timeout_, node.options.election_timeout.value_or(timeout_));
     if (node.up())
@@ -112,7 +117,7 @@ bool RecoveryCheck::run() {
   });
   const Duration grace = doubts ? setup_.torn_commit_grace : Duration();
   wait_until([&] { return settled(); }, 40 * timeout_ + 10s + pending + grace + sending_time());
-  if (setup_.damaged_states && !most_states_are_right()) return false;
+  if (setup_.damaged_states && !check_states_heal()) return false;
   // A new leader sends a snapshot to a server that is gone, and keeps its log for that server as
   // long as it may still answer.
   driver_.run_until(driver_.now() + 2 * timeout_);
@@ -146,6 +151,17 @@ void RecoveryCheck::await_changes() {
   wait_until(is_over, 60s);
 }
 
+// A leader may hand over to a preferred server at any time, and would not look stable.
+void RecoveryCheck::drop_priorities() {
+  for (const Node& node : driver_.world().nodes()) {
+    Configure options = node.options;
+    options.server = {node.number};
+    if (std::exchange(options.leader_priority, 0) != 0) driver_.perform(options);
+    if (node.up() && node.replica_options.raft.leader_priority != 0)
+      driver_.perform(Crash{.server = {node.number}, .down = 0s});
+  }
+}
+
 void RecoveryCheck::check_repaired() const {
   const auto& leader = std::get<raft::Leader>(core_leader().role());
   const Servers members = core_members();
@@ -174,6 +190,7 @@ void RecoveryCheck::check_serves() {
   workload_.stop();
   wait_until([&] { return workload_.idle() && settled() && takes_writes(); }, 10s);
   check_live(workload_.idle(), "every-request-answered", "a request was not answered");
+  excuses_.add(Excuses::kDelayedWrite, {workload_.slowed(), workload_.demanded()});
   check_live(workload_.demanded() > workload_.slowed() && workload_.unserved() == 0,
              "healthy-core-serves",
              std::to_string(workload_.unserved()) + " of " + std::to_string(workload_.demanded()) +
@@ -233,7 +250,7 @@ bool RecoveryCheck::settled() const {
     if (leader->raft().configuration().find(member.id)->awaits_promotion) return false;
     if (!member.up() || member.needs_repair()) return false;
     const Replica& replica = *member.replica;
-    if (member.damaged || !replica.serves()) return false;
+    if (is_wrong(member)) return false;
     if (replica.raft().term() != leader->raft().term() ||
         replica.applied_index() != leader->raft().log().last().index ||
         replica.waiting_requests() != 0) {
@@ -243,13 +260,32 @@ bool RecoveryCheck::settled() const {
   return true;
 }
 
-// While one state is damaged, another server may have dropped its own to make room for a snapshot.
-// Among three, only an operator can then tell which of the remaining two is right.
-bool RecoveryCheck::most_states_are_right() const {
-  const auto right = std::ranges::count_if(driver_.world().nodes(), [](const Node& node) {
-    return node.up() && !node.damaged && !node.replica->raft().state().state_is_dropped();
+bool RecoveryCheck::is_wrong(const Node& node) const {
+  return !node.replica->serves() ||
+         (node.damaged && !driver_.checks().verdicts().has_right_state(node));
+}
+
+// Returns false if wrong states remain that only an operator can tell from the right one. A server
+// is no witness if it has dropped its state, needs a snapshot, or may have a copy of another's
+// state.
+bool RecoveryCheck::check_states_heal() {
+  const std::vector<Node>& nodes = driver_.world().nodes();
+  const Replica* leader = find_leader();
+  const auto witnesses = std::ranges::count_if(nodes, [&](const Node& node) {
+    return node.up() && driver_.checks().verdicts().is_right_witness(node) &&
+           !node.replica->raft().state().needs_snapshot() &&
+           (leader == nullptr ||
+            node.replica->applied_index() >= leader->raft().log().base().index);
   });
-  return 2 * static_cast<std::size_t>(right) > setup_.nodes;
+  const auto unhealed =
+      std::ranges::find_if(nodes, [&](const Node& node) { return node.up() && is_wrong(node); });
+  const bool has_majority = 2 * static_cast<std::size_t>(witnesses) > setup_.nodes;
+  if (excuses_.note(Excuses::kNoRightMajority, unhealed != nodes.end() && !has_majority))
+    return false;
+  if (unhealed == nodes.end()) return true;
+  violated(
+      ExitCode::kLiveness, "wrong-state-is-replaced",
+      unhealed->id.name() + " has a wrong state or does not serve, although a majority is right");
 }
 
 // Returns whether the leader's log is so short that writes are not delayed.
@@ -479,12 +515,13 @@ void RecoveryCheck::check_takes_write() {
 void RecoveryCheck::check_locks_are_free() {
   if (setup_.damaged_states) return;
   const std::set<std::string> forsaken = driver_.checks().forsaken_locks(core_members());
-  const auto blocked = [&] {
+  const auto blocked = [&](const std::set<std::string>& excused) {
     core_leader();
-    return driver_.checker().locks().blocked(find_leader()->store(), forsaken);
+    return driver_.checker().locks().blocked(find_leader()->store(), excused);
   };
-  wait_until([&] { return blocked().empty(); }, 10s);
-  check_live(blocked().empty(), "lock-stays-blocked", blocked());
+  wait_until([&] { return blocked(forsaken).empty(); }, 10s);
+  check_live(blocked(forsaken).empty(), "lock-stays-blocked", blocked(forsaken));
+  excuses_.note(Excuses::kForsakenLock, !blocked({}).empty());
 }
 
 // Checks that idle sessions and leases end, now that no client writes. Those with a long TTL may

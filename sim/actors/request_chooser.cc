@@ -10,11 +10,20 @@
 
 namespace anchor::sim {
 
+// A client that lists a past revision mostly reads further ranges of it.
+Read RequestChooser::continue_listing() {
+  Read read{.of = draw(2) == 0 ? kv::KeyRange{any_key()} : choose_range(),
+            .consistency = draw(2) == 0 ? Consistency::kStale : Consistency::kLinearizable,
+            .at_revision = client_.listed};
+  if (draw(3) == 0) client_.listed.reset();
+  return read;
+}
+
 Read RequestChooser::choose_read() {
   Read read{.of = client_.key};
   if (draw(40) == 0) return Read{.of = AllLeases()};
   if (draw(4) == 0) read.of = draw(10) == 0 ? kv::KeyRange{client_.key} : choose_range();
-  if (draw(100) < load_.lease_reads && leases_promised(driver_.world().setup())) {
+  if (draw(100) < load_.lease_reads && allows_lease_reads(driver_.world().setup())) {
     read.consistency = Consistency::kLease;
   } else if (draw(2) == 0) {
     read.consistency = Consistency::kStale;
@@ -37,6 +46,7 @@ Read RequestChooser::choose_read() {
     const std::uint64_t back = draw(20);
     const std::uint64_t newest = client_.newest.value() + ahead;
     read.at_revision = kv::Revision(std::max<std::uint64_t>(1, newest - std::min(newest, back)));
+    if (std::holds_alternative<kv::KeyRange>(read.of)) client_.listed = read.at_revision;
   }
   return read;
 }
@@ -227,6 +237,7 @@ RequestBody RequestChooser::choose(const ClientMemory* neighbour) {
 }
 
 RequestBody RequestChooser::choose_new() {
+  if (client_.listed) return continue_listing();
   if (draw(12) == 0) return use_register();
   if (draw(100) < load_.reads) return choose_read();
   if (auto request = use_etcd()) return *std::move(request);
@@ -238,8 +249,11 @@ RequestBody RequestChooser::choose_new() {
   if (draw(100) == 0) client_.session = {};
   kv::Command command(choose_write());
   if (client_.session != kv::SessionId() && client_.sequence > 0 && draw(30) == 0) {
-    // By mistake another write has the last number again. It gets the first answer.
-    command.session = kv::SessionWrite{client_.session, client_.sequence};
+    // By mistake another write has the last number again, and gets the first answer; or it has an
+    // older or a skipped one.
+    const std::uint64_t mistake = std::array{0U, 0U, 1U, 2U}[draw(4)];
+    const std::uint64_t sequence = mistake == 2 ? client_.sequence + 3 : client_.sequence - mistake;
+    command.session = kv::SessionWrite{client_.session, std::max<std::uint64_t>(sequence, 1)};
   } else if (client_.session != kv::SessionId()) {
     client_.in_session = true;
     command.session = kv::SessionWrite{client_.session, client_.sequence + 1};

@@ -34,6 +34,7 @@ class RequestChooser {
   RequestBody use_register();
   kv::CommandBody choose_write();
   Read choose_read();
+  Read continue_listing();
   kv::KeyRange choose_range();
   kv::Operation choose_operation();
   kv::Transaction choose_transaction();

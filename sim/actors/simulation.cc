@@ -21,6 +21,8 @@ namespace anchor::sim {
 namespace {
 
 constexpr Duration kBriefTime = 8s;
+// More of them would only make that long check slower.
+constexpr std::size_t kMostClientsInRecovery = 8;
 
 void act_until_limit(Driver& driver, const std::function<void(Driver&)>& act) {
   try {
@@ -29,6 +31,87 @@ void act_until_limit(Driver& driver, const std::function<void(Driver&)>& act) {
     return;
   }
 }
+
+// A run in which all actors work at the same time.
+class MixedRun {
+ public:
+  MixedRun(const Mix& mix, Driver& driver, Choices& choices)
+      : mix_(mix), driver_(driver), choices_(choices) {}
+
+  void run(const SimulationOptions& options) {
+    end_ = Instant(mix_.brief ? std::min(options.time, kBriefTime) : options.time);
+    last_event_ = options.events.value_or(UINT64_MAX);
+    start_actors();
+    driver_.branch_off = std::bind_front(&MixedRun::branch_off, this);
+    while (driver_.now() < end_ && events() < last_event_)
+      driver_.run_until(end_,
+                        [this, was = end_] { return end_ != was || events() >= last_event_; });
+    driver_.branch_off = nullptr;
+    aimed_faults_.stop();
+    if (!checks_recovery()) return;
+    operator_.stop();
+    etcd_clients_.stop();
+    // The faults go on while the last changes of the members take effect.
+    if (mix_.faults.changes.every != Duration{}) driver_.run_until(driver_.now() + 12s);
+    Load load = mix_;
+    load.clients = std::min(load.clients, kMostClientsInRecovery);
+    check_recovery(driver_, load);
+  }
+
+ private:
+  std::uint64_t events() const { return driver_.world().timeline().event_count(); }
+  std::uint64_t draw(std::uint64_t bound) { return choices_.below(bound, Stream::kAim); }
+
+  // The check takes much longer than a short run.
+  bool checks_recovery() {
+    if (is_branch_) return draw(48) == 0;
+    if (mix_.brief) return draw(8) == 0;
+    return events() < last_event_ || draw(4) == 0;
+  }
+
+  void start_actors() {
+    aimed_faults_.start();
+    injector_.start();
+    operator_.start();
+    users_.start();
+    workload_.start();
+    if (!mix_.brief) workload_.reuse_lease_id();
+    watchers_.start();
+    etcd_clients_.start();
+    greedy_clients_.start();
+    compression_operator_.start();
+  }
+
+  // Most branches last for an election and its consequences. Some outlast leases and the deadlines
+  // of requests. Under a heavy load they end earlier, so that all cost about the same.
+  void branch_off(std::size_t server, std::uint64_t seed) {
+    constexpr std::uint64_t kEvents = 2500;
+    choices_ = Choices(seed);
+    is_branch_ = true;
+    const bool is_long = draw(8) == 0;
+    end_ = driver_.now() + 6 * mix_.raft.election_timeout + (is_long ? 4s : 0s);
+    last_event_ = events() + (is_long ? 4 : 1) * kEvents;
+    if (draw(4) == 0) driver_.after(0us, [this] { injector_.act_now(); });
+    aimed_faults_.aim_at(draw(2) == 0 ? server : draw(driver_.size()));
+  }
+
+  const Mix& mix_;
+  Driver& driver_;
+  Choices& choices_;
+  Users users_{mix_, driver_, choices_};
+  Workload workload_{mix_, driver_, users_, choices_};
+  Watchers watchers_{mix_, driver_, users_, choices_};
+  EtcdClients etcd_clients_{mix_, driver_, users_, choices_};
+  GreedyClients greedy_clients_{mix_, driver_, users_, choices_};
+  FaultInjector injector_{mix_, driver_, users_, choices_};
+  Operator operator_{mix_, driver_, users_, choices_};
+  CompressionOperator compression_operator_{mix_, driver_, users_, choices_};
+  AimedFaults aimed_faults_{mix_, driver_, operator_, choices_};
+  // The faults end with whichever comes first.
+  Instant end_;
+  std::uint64_t last_event_ = 0;
+  bool is_branch_ = false;
+};
 
 }  // namespace
 
@@ -45,8 +128,7 @@ void Totals::add(const Totals& other) {
   refused += other.refused;
   unknown += other.unknown;
   searched += other.searched;
-  without_quorum += other.without_quorum;
-  beyond_repair += other.beyond_repair;
+  excuses.add(other.excuses);
 }
 
 void throw_on_assertions() {
@@ -73,6 +155,7 @@ SimulationResult run_world(const Setup& setup, const Observe& observe,
   } catch (const Excused& excused) {
     excuse = excused.reason;
   }
+  driver.checks().excuses().note(Excuses::kBeyondRepair, !excuse.empty());
   const World& world = driver.world();
   const AllChecks& checks = driver.checks();
   return {{.events = world.timeline().event_count(),
@@ -87,7 +170,7 @@ SimulationResult run_world(const Setup& setup, const Observe& observe,
            .refused = checks.history().refused_count(),
            .unknown = checks.history().unknown_count(),
            .searched = checks.searched_count(),
-           .beyond_repair = excuse.empty() ? 0U : 1U},
+           .excuses = checks.excuses()},
           std::move(violation),
           driver.size(),
           world.timeline().hash(),
@@ -111,39 +194,8 @@ SimulationResult simulate(const SimulationOptions& options, const Observe& obser
       read_from_deposed_leaders(driver, choices, Instant(options.time));
     });
   }
-  bool recovers = true;
-  SimulationResult result = run_world(mix, observe, [&](Driver& driver) {
-    Users users(mix, driver, choices);
-    Workload workload(mix, driver, users, choices);
-    Watchers watchers(mix, driver, users, choices);
-    EtcdClients etcd_clients(mix, driver, users, choices);
-    GreedyClients greedy_clients(mix, driver, users, choices);
-    FaultInjector injector(mix, driver, users, choices);
-    Operator the_operator(mix, driver, users, choices);
-    CompressionOperator compression_operator(mix, driver, users, choices);
-    AimedFaults aimed_faults(mix, driver, the_operator, choices);
-    aimed_faults.start();
-    injector.start();
-    the_operator.start();
-    users.start();
-    workload.start();
-    if (!mix.brief) workload.reuse_lease_id();
-    watchers.start();
-    etcd_clients.start();
-    greedy_clients.start();
-    compression_operator.start();
-    driver.run_until(Instant(mix.brief ? std::min(options.time, kBriefTime) : options.time));
-    aimed_faults.stop();
-    // The check of the recovery takes longer than a brief run.
-    if (mix.brief && choices.below(8, Stream::kAim) != 0) return;
-    the_operator.stop();
-    etcd_clients.stop();
-    // The faults go on while the last changes of the members take effect.
-    if (mix.faults.changes.every != Duration{}) driver.run_until(driver.now() + 12s);
-    recovers = check_recovery(driver, mix);
-  });
-  result.without_quorum = recovers ? 0 : 1;
-  return result;
+  return run_world(mix, observe,
+                   [&](Driver& driver) { MixedRun(mix, driver, choices).run(options); });
 }
 
 }  // namespace anchor::sim

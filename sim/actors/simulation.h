@@ -20,6 +20,9 @@ struct SimulationOptions {
   // Simulated time with faults. After it the simulation continues for a while to check recovery.
   Duration time = 60s;
   const Profile* profile = nullptr;
+  // The faults also end after this many events. A run that is cut short in this way checks the
+  // recovery only for some seeds. Runs of the profiles steady, memory and skew-harm are not cut.
+  std::optional<std::uint64_t> events{};
 };
 
 // What a run has counted.
@@ -40,10 +43,7 @@ struct Totals {
   std::uint64_t unknown = 0;
   // Operations that the second check of linearizability has explained.
   std::uint64_t searched = 0;
-  // Runs in which a quorum has lost its disks, so that liveness was not checked.
-  std::uint64_t without_quorum = 0;
-  // Runs that ended early, because the faults had destroyed acknowledged entries.
-  std::uint64_t beyond_repair = 0;
+  Excuses excuses{};
 };
 
 struct SimulationResult : Totals {

@@ -97,7 +97,10 @@ void Users::upgrade(std::size_t node) {
   if (!old.up() || old.start->feature_level == kv::kFeatureLevel ||
       driver_.now() <= Instant(mix_.old_versions_until))
     return;
-  driver_.perform(Configure{{node}, old.options.election_timeout});
+  Configure options = old.options;
+  options.server = {node};
+  options.feature_level = kv::kFeatureLevel;
+  driver_.perform(options);
   driver_.perform(Crash{.server = {node}, .down = 0s});
 }
 

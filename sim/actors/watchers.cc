@@ -6,7 +6,6 @@
 namespace anchor::sim {
 
 void Watchers::start() {
-  if (driver_.world().setup().damaged_states) return;
   for (std::size_t number = 0; number < load_.watchers; ++number) turn(number);
 }
 

@@ -62,7 +62,10 @@ void Workload::next(std::size_t number) {
   }
   send(number, node);
   if (demanding) return;
-  const Duration patience = choices_.between(200ms, 8s, Stream::kClient, number);
+  // Some clients leave while their requests are on their way.
+  const Duration patience = draw(number, 32) == 0
+                                ? choices_.scaled(50us, 200ms, Stream::kClient)
+                                : choices_.between(200ms, 8s, Stream::kClient, number);
   driver_.after(patience, [=, this, id = *client.waiting] { give_up(number, id); });
 }
 
@@ -96,8 +99,7 @@ void Workload::give_up(std::size_t number, RequestId id) {
   Client& client = clients_[number];
   if (client.waiting != id) return;
   client.waiting.reset();
-  if (std::holds_alternative<AcquireLock>(client.request) && draw(number, 2) == 0)
-    driver_.perform(Abandon{id});
+  if (draw(number, 2) == 0) driver_.perform(Abandon{id, draw(number, 4) == 0});
   consider_retry(number, false);
   later(number);
 }

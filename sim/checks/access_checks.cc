@@ -6,6 +6,7 @@
 
 #include "sim/checks/client_history.h"
 #include "sim/world/violation.h"
+#include "sim/world/witness.h"
 
 namespace anchor::sim {
 namespace {
@@ -109,9 +110,7 @@ void AccessChecks::stepped(std::size_t node, const Replica& replica,
   process.applied_before = std::exchange(process.applied, replica.applied_index());
   process.follows = std::holds_alternative<raft::Follower>(replica.raft().role());
   if (output.persist) process.note = output.persist->features.value_or(process.note);
-  check_state(replica, std::ranges::any_of(output.events, [](const raft::Event& event) {
-                return std::holds_alternative<raft::SnapshotInstalled>(event);
-              }));
+  check_state(replica, has_event<raft::SnapshotInstalled>(output));
   check_level(process, replica, inputs, output);
   check_note(process, replica);
   CompressionChecks::check_output(output);

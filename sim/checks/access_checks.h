@@ -61,7 +61,7 @@ struct AccessCounts {
 // Checks every committed command and every answer against the model's rights in the state where it
 // was decided: nothing may be wrongly allowed or wrongly denied. If an answer does not tell its
 // state, one of the states in which it could have been decided must explain it. Also checks the
-// feature level, and the note that each server stores about it. Requires: no state is damaged.
+// feature level, and the note that each server stores about it. Requires: no state is damaged yet.
 class AccessChecks {
  public:
   // `store` is the state at the checker's commit index.

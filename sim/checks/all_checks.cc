@@ -54,13 +54,14 @@ AllChecks::AllChecks(const World& world)
     : world_(world),
       setup_(world.setup()),
       images_(world.nodes().size()),
-      checker_(images_, !setup_.damaged_states && clocks_sound(setup_)
+      checker_(images_, setup_.background.drift_ppm <= setup_.raft.max_clock_drift_ppm
                             ? std::optional(setup_.raft.max_clock_drift_ppm)
                             : std::nullopt),
       history_(checker_, setup_.background.drift_ppm, setup_.waits_for_harm),
       lines_(images_.size()) {
   constexpr std::uint64_t kSample = 2;
-  if (!setup_.damaged_states && setup_.seed % kSample == 1) {
+  setup_.damaged_states = setup_.clock_jumps = false;
+  if (setup_.seed % kSample == 1) {
     keys_.emplace().exclude(kv::KeyRange::of_prefix("lock/"));
     if (setup_.restored_keys != 0) keys_->exclude(kv::KeyRange::of_prefix("k"));
   }
@@ -75,7 +76,8 @@ AllChecks::AllChecks(const World& world)
                      old.restored(Backup::kPosition.index, Backup::kGap));
     first = Backup::restored(setup_);
   }
-  if (!setup_.damaged_states) access_.emplace(checker_, std::move(first));
+  if (world.setup().damaged_states) verdicts_.emplace(checker_, first);
+  access_.emplace(checker_, std::move(first));
 }
 
 void AllChecks::finish() {
@@ -84,8 +86,20 @@ void AllChecks::finish() {
       check(node.replica->store().digest() == node.replica->store().recomputed_digest(),
             "digest-recomputed", node.id.name());
   }
-  if (access_) access_->finish();
+  access_->finish();
   if (keys_) searched_ = keys_->check_all();
+}
+
+void AllChecks::performing(const Action& action, RequestId /*first*/) {
+  if (std::holds_alternative<JumpClock>(action)) {
+    setup_.clock_jumps = true;
+    checker_.stop_timing();
+    if (!leases_promised(setup_)) history_.stop_checking_lease_reads();
+  } else if (std::holds_alternative<Damage>(action)) {
+    setup_.damaged_states = true;
+    checker_.stop_timing();
+    if (keys_) searched_ = std::exchange(keys_, std::nullopt)->check_all();
+  }
 }
 
 // --- Processes ----------------------------------------------------------------------------------
@@ -93,8 +107,10 @@ void AllChecks::finish() {
 void AllChecks::booted(const Node& node, const codec::StableState& stored) {
   const raft::State& state = node.replica->raft().state();
   const DiskImage& image = node.disk->image();
+  raft::HardState expected = stored.hard_state;
+  expected.may_be_copy |= state.hard_state.may_be_copy;  // a start may add this note
   const bool same_state =
-      state.hard_state == stored.hard_state || state.hard_state.term > stored.hard_state.term;
+      state.hard_state == expected || state.hard_state.term > stored.hard_state.term;
   check(state.hard_state.longest_promise == stored.hard_state.longest_promise && same_state &&
             state.boot == stored.boot.next() && state.log.last().index == image.last(),
         "recovers-what-was-stored", node.id.name());
@@ -104,7 +120,8 @@ void AllChecks::booted(const Node& node, const codec::StableState& stored) {
   if (node.is_copy) return;
   images_[node.number] = &image;
   checker_.booted(node.number, *node.replica);
-  if (access_) access_->booted(node.number, *node.replica, image.features);
+  if (verdicts_) verdicts_->booted(node);
+  if (!setup_.damaged_states) access_->booted(node.number, *node.replica, image.features);
 }
 
 void AllChecks::stopped(const Node& node) {
@@ -188,10 +205,7 @@ void AllChecks::check_kept_log(const Node& node, const std::vector<Input>& input
   const auto* leader = std::get_if<raft::Leader>(&node.replica->raft().role());
   if (leader == nullptr || (output.persist && output.persist->rewrites_log)) return;
   // A follower that had reached the newest snapshot needed no entries to be kept.
-  const auto saves = [](const raft::Event& event) {
-    return std::holds_alternative<raft::SnapshotTaken>(event);
-  };
-  if (std::ranges::any_of(output.events, saves)) return;
+  if (has_event<raft::SnapshotTaken>(output)) return;
   for (const raft::Event& event : output.events) {
     const auto* sent = std::get_if<raft::SnapshotSent>(&event);
     const raft::Progress* progress =
@@ -238,10 +252,12 @@ void AllChecks::stepped(const Node& node, const std::vector<Input>& inputs, cons
   check_stop_ends_no_lease(node, output);
   checker_.stepped(node.number, *node.replica, output, node.damaged);
   check_clocks(world_.nodes(), node, output, checker_, setup_, world_.now());
-  check_refusals(node, inputs, output);
+  excuses_.note(Excuses::kAfterClockJump, setup_.clock_jumps);
+  check_refusals(node, inputs, output, excuses_);
+  if (verdicts_) verdicts_->stepped(node, inputs, output);
   check(!world_.clone_runs() || node.replica->raft().leader().has_value(), "clone-has-no-effect",
         [&] { return node.id.name() + " has lost its leader"; });
-  if (access_) access_->stepped(node.number, *node.replica, inputs, output);
+  if (!setup_.damaged_states) access_->stepped(node.number, *node.replica, inputs, output);
   if (queues_) queues_->follow_commits();
 }
 
@@ -258,7 +274,7 @@ void AllChecks::sending(const Node& node, const raft::Message& message) {
 
 void AllChecks::requested(const Node& node, const ClientRequest& request) {
   checker_.set_time(world_.now());
-  if (access_) access_->requested(request);
+  if (!setup_.damaged_states) access_->requested(request);
   if (keys_) keys_->requested(request);
   if (queues_) {
     const auto layer = etcd_layers_.find(node.number);
@@ -275,8 +291,11 @@ void AllChecks::requested(const Node& node, const ClientRequest& request) {
 }
 
 void AllChecks::answered(const Node& node, RequestId id, const Outcome* outcome) {
-  if (keys_) keys_->answered(id, outcome);
   const auto operation = operations_.extract(id);
+  const auto* read = operation ? std::get_if<Read>(&history_.request(operation.mapped())) : nullptr;
+  const bool may_be_old =
+      read != nullptr && read->consistency == Consistency::kLease && !leases_promised(setup_);
+  if (keys_) keys_->answered(id, may_be_old ? nullptr : outcome);
   if (operation.empty() || outcome == nullptr) return;
   const auto* lock = std::get_if<AcquireLock>(&history_.request(operation.mapped()));
   // A waiter that loses its right is answered before its entry is deleted.
@@ -284,7 +303,8 @@ void AllChecks::answered(const Node& node, RequestId id, const Outcome* outcome)
       denial_in(*outcome) == nullptr) {
     lines_[node.number].erase(lines_[node.number].find(lock->name));
   }
-  if (!setup_.damaged_states) history_.returned(operation.mapped(), *outcome, world_.now());
+  if (!excuses_.note(Excuses::kAfterWrongState, setup_.damaged_states))
+    history_.returned(operation.mapped(), *outcome, world_.now());
   if (const auto layer = etcd_layers_.find(node.number); layer != etcd_layers_.end())
     layer->second.answered(id, *outcome);
 }
@@ -305,7 +325,7 @@ std::set<std::string> AllChecks::forsaken_locks(Servers nodes) const {
 }
 
 void AllChecks::watch_read(const Node& node, const Watch& watch, const WatchRead& read) {
-  if (!access_) return;
+  if (setup_.damaged_states) return;
   access_->watched(node.number, watch.caller, watch.range,
                    std::holds_alternative<kv::Denied>(read));
   watches_.read(watch, read);

@@ -11,7 +11,9 @@
 #include "sim/checks/client_history.h"
 #include "sim/checks/cluster_checker.h"
 #include "sim/checks/etcd_layer_checks.h"
+#include "sim/checks/excuses.h"
 #include "sim/checks/key_histories.h"
+#include "sim/checks/verdict_checks.h"
 #include "sim/checks/watch_checks.h"
 #include "sim/world/witness.h"
 #include "sim/world/world.h"
@@ -32,11 +34,13 @@ class AllChecks final : public Witness {
 
   const ClusterChecker& checker() const { return checker_; }
   const History& history() const { return history_; }
-  AccessCounts access_counts() const { return access_ ? access_->counts() : AccessCounts(); }
-  EtcdCounts etcd_counts() const { return access_ ? access_->etcd_counts() : EtcdCounts(); }
-  CompressionCounts compression_counts() const {
-    return access_ ? access_->compression_counts() : CompressionCounts();
-  }
+  // Requires: states may be damaged.
+  const VerdictChecks& verdicts() const { return *verdicts_; }
+  Excuses& excuses() { return excuses_; }
+  const Excuses& excuses() const { return excuses_; }
+  AccessCounts access_counts() const { return access_->counts(); }
+  EtcdCounts etcd_counts() const { return access_->etcd_counts(); }
+  CompressionCounts compression_counts() const { return access_->compression_counts(); }
   // Returns the number of operations that KeyHistories has explained. Requires: finish() was
   // called.
   std::uint64_t searched_count() const { return searched_; }
@@ -44,6 +48,7 @@ class AllChecks final : public Witness {
   // the node that would have deleted them has crashed or is not among `nodes`.
   std::set<std::string> forsaken_locks(Servers nodes) const;
 
+  void performing(const Action& action, RequestId first) override;
   void booted(const Node& node, const codec::StableState& stored) override;
   void stopped(const Node& node) override;
   void wiping(const Node& node) override;
@@ -65,14 +70,17 @@ class AllChecks final : public Witness {
   void check_silence(const Node& node, const Output& output) const;
 
   const World& world_;
-  const Setup& setup_;
+  // The world's setup, but `damaged_states` and `clock_jumps` are set only by the first such fault.
+  Setup setup_;
+  Excuses excuses_;
   std::vector<const DiskImage*> images_;
   // What a server has acknowledged stays promised, although it loses its disk or its log later.
   std::deque<DiskImage> wiped_;
   ClusterChecker checker_;
   History history_;
   WatchChecks watches_{checker_};
-  std::optional<AccessChecks> access_;                  // nullopt if states may be damaged
+  std::optional<AccessChecks> access_;                  // always set
+  std::optional<VerdictChecks> verdicts_;               // only if states may be damaged
   std::optional<KeyHistories> keys_;                    // only for a sample of the seeds
   std::optional<QueueLedger> queues_;                   // from the first EtcdCall on
   std::map<std::size_t, EtcdLayerChecks> etcd_layers_;  // by node

@@ -137,6 +137,7 @@ void History::check_lock(const Operation& operation, const LockAnswer& answer, I
   const auto* lock = std::get_if<LockAcquired>(&answer);
   if (lock == nullptr) return;
   cluster_.locks().acquired(*acquire, *lock, cluster_.model(), cluster_.commit_index(), now);
+  cluster_.leases().holds_lock(lock->lease, now);
 }
 
 // Checks that each retry of a session's write gets the same answer (dissertation 6.3).
@@ -176,7 +177,7 @@ void History::check_read(const Operation& operation, const ReadDone& read, Insta
   const auto& key = std::get<std::string>(request.of);
   const std::string what =
       "a read of " + key + " at index " + std::to_string(read.applied_index.value());
-  check_point(operation, {read.revision, read.applied_index, read.age}, now, what);
+  check_point(operation, {read.revision, read.applied_index, read.age, !read.item}, now, what);
   const raft::Index state = state_of(request, read.applied_index);
   check_linearizable(same(read.item, cluster_.model().find(key, state)), what + ": wrong value");
   if (!waits_for_harm_ || request.consistency != Consistency::kLease || request.at_revision) return;
@@ -215,7 +216,8 @@ void History::check_range(const Operation& operation, const RangeRead& read, Ins
   const auto& request = std::get<Read>(operation.request);
   const std::string what =
       "a read of a range at index " + std::to_string(read.applied_index.value());
-  check_point(operation, {read.revision, read.applied_index, read.age}, now, what);
+  check_point(operation, {read.revision, read.applied_index, read.age, read.view.count() == 0}, now,
+              what);
   auto expected = cluster_.model().range(std::get<kv::KeyRange>(request.of),
                                          state_of(request, read.applied_index));
   check_linearizable(read.view.count() == expected.size(), what + ": wrong number of keys");
@@ -263,13 +265,17 @@ void History::check_point(const Operation& operation, const Told& told, Instant 
   }
 
   if (told.age) check_age(cluster_, point, *told.age, drift_ppm_, now, what);
+  // Data of unknown age may lack keys that have existed for long.
+  const bool names_revision = request.at_revision || request.min_revision != kv::Revision();
+  if (!told.age && told.finds_nothing && !names_revision) check_recent(operation, point, what);
   const auto longest = request.max_staleness;
   if (longest && (!told.age || *told.age > *longest)) check_recent(operation, point, what);
 }
 
 void History::check_lease_read(const Operation& operation, raft::Index point,
                                const std::string& what) const {
-  check(waits_for_harm_ || point >= operation.after, "lease-read", what + " without a valid lease");
+  check(waits_for_harm_ || !checks_lease_reads_ || point >= operation.after, "lease-read",
+        what + " without a valid lease");
 }
 
 // Checks that the point lies between the call and the return.

@@ -32,6 +32,7 @@ class History {
   History(ClusterChecker& cluster, std::uint32_t drift_ppm, bool waits_for_harm = false)
       : cluster_(cluster), drift_ppm_(drift_ppm), waits_for_harm_(waits_for_harm) {}
 
+  void stop_checking_lease_reads() { checks_lease_reads_ = false; }
   // Records a request that is given to a replica.
   OperationId call(ClientRequestBody request, const Caller& caller = {});
   // Records and checks the replica's answer.
@@ -63,6 +64,7 @@ class History {
     kv::Revision revision;
     raft::Index applied_index;
     std::optional<Duration> age{};
+    bool finds_nothing = false;
   };
   void check_read(const Operation& operation, const ReadDone& read, Instant now);
   void check_evaluated(const Operation& operation, const kv::CommandResult& result);
@@ -81,6 +83,7 @@ class History {
   ClusterChecker& cluster_;
   std::uint32_t drift_ppm_;
   bool waits_for_harm_;
+  bool checks_lease_reads_ = true;
   std::vector<Operation> operations_;
   // By session and sequence number: the first answer that used up the number.
   std::map<std::pair<kv::SessionId, std::uint64_t>, kv::CommandResult> first_answers_;

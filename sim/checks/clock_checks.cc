@@ -5,6 +5,7 @@
 
 #include "core/raft/leader_lease.h"
 #include "sim/world/violation.h"
+#include "sim/world/witness.h"
 
 namespace anchor::sim {
 namespace {
@@ -68,6 +69,18 @@ void check_promise(const Node& leads, const raft::Progress& progress, const Node
         });
 }
 
+// Checks that the node has noted each promise that it sends, by its own clock.
+void check_new_promise(const Node& node, const raft::Message& message) {
+  const auto length = [](const auto& body) {
+    if constexpr (requires { body.promise; }) return body.promise;
+    return Duration();
+  };
+  const raft::State& state = node.replica->raft().state();
+  const Duration promise = std::visit(length, message.body);
+  check(promise == Duration() || state.promise.until >= state.now + promise, "promise-forgotten",
+        [&] { return node.id.name() + " makes a promise that it has not noted"; });
+}
+
 void check_promises(const std::vector<Node>& nodes, const Node& stepped, Instant now) {
   for (const Node& node : nodes) {
     const raft::Leader* leader = leader_at(node);
@@ -98,10 +111,7 @@ void check_elected(const std::vector<Node>& nodes, const Node& elected, raft::Te
 
 void check_leases(const std::vector<Node>& nodes, const Node& stepped, const Output& output,
                   const ClusterChecker& cluster, bool clocks_sound, Instant now) {
-  for (const raft::Message& message : output.messages) check_vote(nodes, stepped, message, now);
-  for (const raft::DeferredMessage& deferred : output.messages_after_persist) {
-    check_vote(nodes, stepped, deferred.message, now);
-  }
+  for_each_message(output, [&](const auto& message) { check_vote(nodes, stepped, message, now); });
   for (const raft::Event& event : output.events) {
     const auto* won = std::get_if<raft::BecameLeader>(&event);
     if (won != nullptr) check_elected(nodes, stepped, won->term, now);
@@ -142,6 +152,7 @@ void check_clocks(const std::vector<Node>& nodes, const Node& stepped, const Out
                   const ClusterChecker& cluster, const Setup& setup, Instant now) {
   if (leases_promised(setup) && !setup.waits_for_harm)
     check_leases(nodes, stepped, output, cluster, clocks_sound(setup), now);
+  for_each_message(output, [&](const auto& message) { check_new_promise(stepped, message); });
   if (!setup.clock_jumps) check_cluster_time(nodes, stepped, setup, now);
   const auto age = stepped.replica->data_age();
   if (!age || setup.waits_for_harm) return;

@@ -150,7 +150,7 @@ void ClusterChecker::stepped(std::size_t node, const Replica& replica, const raf
                              bool damaged) {
   NodeView& view = nodes_[node];
   const raft::Raft& raft = replica.raft();
-  check(raft.term() >= view.term, "monotonic-term", "n" + std::to_string(node + 1));
+  check(raft.term() >= view.term, "monotonic-term", [node] { return id_of(node).name(); });
   view.term = raft.term();
 
   if (output.persist && output.persist->truncate_from) {
@@ -259,9 +259,10 @@ void ClusterChecker::check_leadership(std::size_t node, const raft::Raft& raft) 
             "leader-completeness", leads_without(node, term, index));
     }
   }
-  check(leadership.node == node, "election-safety",
-        "n" + std::to_string(leadership.node + 1) + " and n" + std::to_string(node + 1) +
-            " lead in term " + std::to_string(term.value()));
+  check(leadership.node == node, "election-safety", [&] {
+    return id_of(leadership.node).name() + " and " + id_of(node).name() + " lead in term " +
+           std::to_string(term.value());
+  });
   check_right_to_lead(node, raft);
   view.leads = term;
   leadership.chain.insert(leadership.chain.end(),
@@ -273,7 +274,7 @@ void ClusterChecker::check_leadership(std::size_t node, const raft::Raft& raft) 
 // after it has committed an entry of its own term (Ongaro, raft-dev, 2015-07-10).
 void ClusterChecker::check_right_to_lead(std::size_t node, const raft::Raft& raft) const {
   const raft::ServerId& id = raft.state().self.id;
-  const std::string who = at(node, raft.log().configuration_index())();
+  const auto who = at(node, raft.log().configuration_index());
   check(!raft.state().is_member() || !raft.configuration().is_learner(id), "learner-leads", who);
   const bool changed = raft.log().term_at(raft.log().configuration_index()) == raft.term();
   check(!changed || raft.log().term_at(raft.commit_index()) == raft.term(), "change-too-early",
@@ -460,8 +461,9 @@ void ClusterChecker::sending(std::size_t node, const raft::Message& message) {
   }
   const DiskImage& image = *disks_[node];
   const raft::HardState& durable = image.stable.hard_state;
-  const std::string who =
-      "n" + std::to_string(node + 1) + ", term " + std::to_string(message.term.value());
+  const auto who = [&] {
+    return id_of(node).name() + ", term " + std::to_string(message.term.value());
+  };
   check(durable.term >= message.term, "ack-honesty-term", who);
   const auto voted = [&](raft::Term term, const raft::ServerId& candidate) {
     return durable.term > term ||
@@ -489,7 +491,7 @@ void ClusterChecker::sending(std::size_t node, const raft::Message& message) {
     const auto& leader = leadership->second.chain;
     check(same_term != known.end() && leader.size() >= match.value() &&
               leader[match.value() - 1] == same_term->chain,
-          "ack-honesty-append", who + ", index " + std::to_string(match.value()));
+          "ack-honesty-append", [&] { return who() + ", index " + std::to_string(match.value()); });
   }
 }
 
@@ -498,6 +500,10 @@ void ClusterChecker::writing(std::size_t node, const raft::PersistBatch& batch) 
     check(*batch.commit_index <= commit_index(), "stores-what-is-committed",
           at(node, *batch.commit_index));
   }
+  // A later leader may cut any other entry, and the member would then look like an older copy.
+  for (const raft::MemberRecord& record :
+       batch.member_records.value_or(std::vector<raft::MemberRecord>()))
+    check(record.index <= commit_index(), "stores-what-is-committed", at(node, record.index));
   if (!batch.truncate_from || *batch.truncate_from > commit_index()) return;
   const raft::Index from = *batch.truncate_from;
   // An earlier leader may still order this if the node has sent nothing to the leader that

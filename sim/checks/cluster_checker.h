@@ -48,6 +48,13 @@ class ClusterChecker {
   void set_time(Instant now) { now_ = now; }
   Instant now() const { return now_; }
 
+  // Call when nothing is promised about time any more: a clock has jumped, or a state is damaged.
+  void stop_timing() {
+    sessions_.stop_timing();
+    leases_.stop_timing();
+    locks_.stop_timing();
+  }
+
   // Call when a node's data was deleted. The node is then a different server.
   void wiped(std::size_t node) { nodes_[node] = {}; }
   // Call before a node gives up the log that is on its disk.

@@ -8,6 +8,16 @@
 namespace anchor::sim {
 namespace {
 
+// The members may have changed since this node has heard of them.
+void check_no_quorum_answers(const Node& node, const raft::Configuration& members) {
+  const auto is_self = [&](const raft::ServerId& id) { return id == node.id; };
+  const auto runs = [&](const raft::ServerId& id) {
+    return is_self(id) || node.forcing->heard.contains(members.find(id)->address);
+  };
+  check(raft::is_quorum(members, is_self) || !raft::is_quorum(members, runs), "force-is-needed",
+        node.id.name() + " makes a new cluster, although a quorum has answered");
+}
+
 void check_force_is_needed(const Node& node) {
   const std::map<std::string, Standing>& heard = node.forcing->heard;
   for (const auto& [address, standing] : heard) {
@@ -16,14 +26,9 @@ void check_force_is_needed(const Node& node) {
                                                  member->leader.value_or(node.id) == node.id
                                            : standing != Standing(OtherStanding::kForcing);
     check(is_idle, "force-is-needed", node.id.name() + " makes a second cluster beside " + address);
+    if (member != nullptr) check_no_quorum_answers(node, member->members);
   }
-  const raft::Configuration& members = *node.forcing->data.log.configuration();
-  const auto is_self = [&](const raft::ServerId& id) { return id == node.id; };
-  const auto runs = [&](const raft::ServerId& id) {
-    return is_self(id) || heard.contains(members.find(id)->address);
-  };
-  check(raft::is_quorum(members, is_self) || !raft::is_quorum(members, runs), "force-is-needed",
-        node.id.name() + " makes a new cluster, although a quorum has answered");
+  check_no_quorum_answers(node, *node.forcing->data.log.configuration());
 }
 
 }  // namespace

@@ -31,6 +31,15 @@ void LeaseChecks::granted(kv::LeaseId id, Duration ttl, Instant now) {
   gone_.erase(id);
 }
 
+void LeaseChecks::holds_lock(kv::LeaseId id, Instant now) {
+  const auto lease = open_.find(id);
+  if (!max_drift_ || lease == open_.end()) return;
+  const Duration ttl = lease->second.ttl;
+  // The tenth is measured by a clock that may be slow.
+  const Duration passed = ttl / 10 + share(ttl, *max_drift_, 1'000'000);
+  lease->second.kept = std::max(lease->second.kept, now - passed);
+}
+
 void LeaseChecks::asked(const kv::LeaseQuery& query) {
   if (query.keep_alive) ++renewing_[query.id];
 }

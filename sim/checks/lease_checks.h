@@ -18,8 +18,9 @@ namespace anchor::sim {
 // remaining time that a client is told must be neither too long nor too short.
 class LeaseChecks {
  public:
-  // Nullopt if clock drift has no bound or states are damaged: then the times are not checked.
+  // Nullopt if clock drift has no bound: then the times are not checked.
   explicit LeaseChecks(std::optional<std::uint32_t> max_drift_ppm) : max_drift_(max_drift_ppm) {}
+  void stop_timing() { max_drift_.reset(); }
 
   // Call when the command was committed with this result, and the model has applied it at `index`.
   void committed(const kv::Command& command, const kv::CommandResult& result, const Model& model,
@@ -33,6 +34,8 @@ class LeaseChecks {
   // exists now.
   void told(const kv::LeaseQuery& query, const kv::LeaseAnswer& answer, bool exists, Instant asked,
             Instant now);
+  // Call when a client is given a lock with this lease. Nine tenths of its TTL must remain.
+  void holds_lock(kv::LeaseId id, Instant now);
   // Returns whether the lease had certainly not run out at this past time.
   bool had_time_left(kv::LeaseId id, Instant at) const;
 

@@ -23,6 +23,7 @@ class LockChecks {
  public:
   // `max_drift_ppm` has the same meaning as for LeaseChecks.
   explicit LockChecks(std::optional<std::uint32_t> max_drift_ppm) : max_drift_(max_drift_ppm) {}
+  void stop_timing() { max_drift_.reset(); }
 
   // Checks a lock that a client is given now. `model` has all entries up to `commit_index`.
   void acquired(const AcquireLock& request, const LockAcquired& lock, const Model& model,
@@ -38,6 +39,10 @@ class LockChecks {
   // queue is among them.
   void client_changed(const std::vector<std::string>& keys);
 
+  // Returns whether a request keeps its place in the lock's queue for at least its TTL.
+  bool has_reliable_queue(const std::string& name) const {
+    return max_drift_ && !disturbed_.contains(name);
+  }
   // Returns the name of a lock that is blocked: its queue has an entry that was given to no client.
   // Returns an empty string if there is none besides those in `excused`. Requires: no client waits
   // for a lock.

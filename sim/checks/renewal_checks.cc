@@ -34,11 +34,10 @@ void RenewalChecks::stepping(const Node& node, const std::vector<Input>& inputs)
 void RenewalChecks::stepped(const Node& node, const std::vector<Input>& /*inputs*/,
                             const Output& output) {
   if (node.is_copy) return;
-  for (const raft::Message& message : output.messages) note_forward(node, message);
-  for (const auto& deferred : output.messages_after_persist) note_forward(node, deferred.message);
+  for_each_message(output, [&](const raft::Message& message) { note_forward(node, message); });
   for (const Reply& reply : output.replies) check_answer(node, reply);
-  if (before_.leads && (!renewals_.empty() || was_paused(node))) check_expiries(node);
-  last_steps_[node.number] = world_.now();
+  const Grace& grace = follow_pauses(node);
+  if (before_.leads && (!renewals_.empty() || grace.left > Duration())) check_expiries(node);
 }
 
 void RenewalChecks::note_forward(const Node& node, const raft::Message& message) {
@@ -62,9 +61,20 @@ void RenewalChecks::check_answer(const Node& node, const Reply& reply) {
         node.id.name() + " lets a keep-alive time out without sending it to the new leader");
 }
 
-bool RenewalChecks::was_paused(const Node& node) const {
+// After a pause, a leader waits for as long again, but at most four election timeouts. Only the
+// time in which it runs counts.
+auto RenewalChecks::follow_pauses(const Node& node) -> const Grace& {
   const raft::State& state = node.replica->raft().state();
-  return state.now - before_.clock > 2 * state.options.heartbeat_interval;
+  const Duration gap = state.now - before_.clock;
+  const Duration usual = 2 * state.options.heartbeat_interval;
+  Grace& grace = graces_[node.number];
+  grace.left = before_.leads ? grace.left - std::min(gap, usual) : Duration();
+  if (before_.leads && gap > usual) {
+    grace.paused = grace.stepped;
+    grace.left = std::min(gap, 4 * state.options.election_timeout);
+  }
+  grace.stepped = world_.now();
+  return grace;
 }
 
 void RenewalChecks::check_expiries(const Node& node) const {
@@ -94,7 +104,8 @@ void RenewalChecks::check_expiry(const Node& node, kv::LeaseId lease) const {
   });
   // The expiry may also be that of an earlier lease with the same id.
   if (is_deposed || !before_.has_applied_all) return;
-  check(!was_paused(node) || !leases_.had_time_left(lease, last_steps_.at(node.number)),
+  const Grace& grace = graces_.at(node.number);
+  check(grace.left <= Duration() || !leases_.had_time_left(lease, grace.paused),
         "lease-outlasts-pause",
         what + " expire after a pause, before it can have read the keep-alives from that time");
 }

@@ -33,6 +33,13 @@ class RenewalChecks final : public Witness {
     std::optional<raft::Term> held_in{};
     std::optional<raft::Term> forwarded_in{};
   };
+  // The time after a leader's last pause in which no lease may expire that had time left before it.
+  struct Grace {
+    // The last step, and that before the pause, in the world's time.
+    Instant stepped{};
+    Instant paused{};
+    Duration left{};
+  };
   // The node before its current step.
   struct Before {
     raft::Index last_index;
@@ -47,13 +54,13 @@ class RenewalChecks final : public Witness {
   void check_answer(const Node& node, const Reply& reply);
   void check_expiries(const Node& node) const;
   void check_expiry(const Node& node, kv::LeaseId lease) const;
-  bool was_paused(const Node& node) const;
+  const Grace& follow_pauses(const Node& node);
 
   const World& world_;
   const LeaseChecks& leases_;
   std::map<RequestId, Renewal> renewals_;
   Before before_{};
-  std::map<std::size_t, Instant> last_steps_;  // by node, in the world's time
+  std::map<std::size_t, Grace> graces_;  // by node
 };
 
 }  // namespace anchor::sim

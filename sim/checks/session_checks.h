@@ -17,8 +17,9 @@ bool uses_sequence(const kv::CommandResult& result);
 // leaders' clocks ran.
 class SessionChecks {
  public:
-  // Nullopt if clock drift has no bound or states are damaged: then the times are not checked.
+  // Nullopt if clock drift has no bound: then the times are not checked.
   explicit SessionChecks(std::optional<std::uint32_t> max_drift_ppm) : max_drift_(max_drift_ppm) {}
+  void stop_timing() { max_drift_.reset(); }
 
   // Call when the command was committed with this result.
   void committed(const kv::Command& command, const kv::CommandResult& result, Instant now);

@@ -21,7 +21,8 @@ bool keeps_steady(const Action& action) {
     return syncs->average <= SteadyLimits::kSync;
   if (const auto* starve = std::get_if<Starve>(&action)) return starve->every <= Starve().every;
   if (const auto* configure = std::get_if<Configure>(&action))
-    return !configure->election_timeout && configure->feature_level == kv::kFeatureLevel;
+    return !configure->election_timeout && configure->limits == OwnLimits() &&
+           configure->feature_level == kv::kFeatureLevel;
   return std::holds_alternative<Restart>(action) || std::holds_alternative<Pause>(action) ||
          std::holds_alternative<Resume>(action);
 }

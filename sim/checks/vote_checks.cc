@@ -6,6 +6,7 @@
 
 #include "core/raft/leader_lease.h"
 #include "sim/world/violation.h"
+#include "sim/world/witness.h"
 
 namespace anchor::sim {
 namespace {
@@ -39,35 +40,34 @@ bool has_reason(const raft::Raft& voter, const raft::Peer& candidate,
 }
 
 void check_refusal(const Node& voter, std::span<const Input> inputs, const raft::Message& message) {
-  const auto* reply = std::get_if<raft::VoteReply>(&message.body);
-  if (reply == nullptr || reply->granted) return;
+  const auto& reply = std::get<raft::VoteReply>(message.body);
   // A request that was sent twice may have had a different last entry each time.
   const bool reason = std::ranges::any_of(inputs, [&](const Input& input) {
     const auto* received = std::get_if<PeerMessage>(&input);
     if (received == nullptr || received->message.from != message.to) return false;
     const auto* request = std::get_if<raft::RequestVote>(&received->message.body);
-    return request != nullptr && request->campaign_term == reply->campaign_term &&
-           request->pre_vote == reply->pre_vote &&
+    return request != nullptr && request->campaign_term == reply.campaign_term &&
+           request->pre_vote == reply.pre_vote &&
            has_reason(voter.replica->raft(), message.to, *request,
                       led_meanwhile(inputs, message.to));
   });
   check(reason, "refuses-vote-for-a-reason",
         voter.id.name() + " refuses " + message.to.id.name() + " in term " +
-            std::to_string(reply->campaign_term.value()));
+            std::to_string(reply.campaign_term.value()));
 }
 
 }  // namespace
 
-void check_refusals(const Node& voter, std::span<const Input> inputs, const Output& output) {
-  const bool had_reason = std::ranges::any_of(output.events, [](const raft::Event& event) {
-    return std::holds_alternative<raft::LostLeadership>(event) ||
-           std::holds_alternative<raft::LogEndKnown>(event);
+void check_refusals(const Node& voter, std::span<const Input> inputs, const Output& output,
+                    Excuses& excuses) {
+  for_each_message(output, [&](const raft::Message& message) {
+    const auto* reply = std::get_if<raft::VoteReply>(&message.body);
+    if (reply == nullptr || reply->granted) return;
+    // The voter may have had a reason earlier in the step.
+    const bool had_reason =
+        has_event<raft::LostLeadership>(output) || has_event<raft::LogEndKnown>(output);
+    if (!excuses.note(Excuses::kAmbiguousStep, had_reason)) check_refusal(voter, inputs, message);
   });
-  if (had_reason) return;
-  for (const raft::Message& message : output.messages) check_refusal(voter, inputs, message);
-  for (const raft::DeferredMessage& deferred : output.messages_after_persist) {
-    check_refusal(voter, inputs, deferred.message);
-  }
 }
 
 }  // namespace anchor::sim

@@ -51,7 +51,7 @@ void WorkChecks::check_views(const Node& node, const Output& output) {
     allocated += changes->size();
     largest = std::max<std::uint64_t>(largest, changes->size());
   }
-  check(kv::Work::kPerReadItem * (allocated - largest) / 2 <= setup_.work_per_step,
+  check(kv::Work::kPerReadItem * (allocated - largest) / 2 <= node.replica_options.work_per_step,
         "step-is-bounded", [&] {
           return node.id.name() + " sorts and keeps " + std::to_string(allocated) +
                  " changes for reads of the past in one step";
@@ -79,7 +79,7 @@ void WorkChecks::check_commands(const Node& node, kv::Store store) const {
         copied += change.after->stored_value().size() / kv::Work::kCopiedBytes;
     }
   }
-  check(std::max(work, copied) <= setup_.work_per_step, "step-is-bounded", [&] {
+  check(std::max(work, copied) <= node.replica_options.work_per_step, "step-is-bounded", [&] {
     return node.id.name() + " applies " + std::to_string(std::max(work, copied)) +
            " units of work in one step";
   });

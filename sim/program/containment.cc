@@ -1,10 +1,12 @@
 #include "sim/program/containment.h"
 
 #include <setjmp.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <array>
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <cstring>
 #include <exception>
@@ -18,7 +20,7 @@ namespace anchor::sim {
 namespace {
 
 sigjmp_buf landing;
-constexpr std::array kFatalSignals{SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
+constexpr std::array kFatalSignals{SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGVTALRM};
 
 void land(int signal) {
   ::siglongjmp(landing, signal);
@@ -35,11 +37,18 @@ void handle_fatal_signals(void (*handler)(int)) {
   for (const int signal : kFatalSignals) ::sigaction(signal, &action, nullptr);
 }
 
+// Only this process's own processor time counts, so neither a busy machine nor a branch ends it.
+void limit_processor_time(std::chrono::seconds most) {
+  const itimerval timer{.it_interval = {}, .it_value = {.tv_sec = most.count(), .tv_usec = 0}};
+  ::setitimer(ITIMER_VIRTUAL, &timer, nullptr);
+}
+
 // Remembers the time, which cannot be asked of the world after a crash.
 class LastTime final : public Witness {
  public:
   void stepping(const Node& /*node*/, const std::vector<Input>& /*inputs*/) override {
     time = world->now();
+    watch_for_hang(world->processes().step_count());
   }
   void performing(const Action& /*action*/, RequestId /*first*/) override { time = world->now(); }
 
@@ -49,10 +58,21 @@ class LastTime final : public Witness {
 
 }  // namespace
 
+// These steps take about a hundredth of a second, and much less than the limit with any sanitizer.
+void watch_for_hang(std::uint64_t steps) {
+  constexpr std::uint64_t kSteps = 1024;
+  if (steps % kSteps == 0) limit_processor_time(60s);
+}
+
+void stop_watching_for_hang() {
+  limit_processor_time(0s);
+}
+
 SimulationResult run_contained(const Observe& observe,
                                const std::function<SimulationResult(const Observe&)>& run) {
   static LastTime last;
   const auto crashed = [](std::string detail) {
+    stop_watching_for_hang();
     handle_fatal_signals(SIG_DFL);
     SimulationResult result;
     result.violation = {ExitCode::kCrash, "crash", std::move(detail)};
@@ -60,14 +80,17 @@ SimulationResult run_contained(const Observe& observe,
     result.simulated = last.time - Instant() + 1s;
     return result;
   };
-  if (const int signal = sigsetjmp(landing, 1); signal != 0) return crashed(::strsignal(signal));
+  if (const int signal = sigsetjmp(landing, 1); signal != 0)
+    return crashed(signal == SIGVTALRM ? "a step does not end" : ::strsignal(signal));
   handle_fatal_signals(land);
+  watch_for_hang(0);
   try {
     SimulationResult result = run([&](Driver& driver) {
       last.world = &driver.world();
       if (observe) observe(driver);
       driver.world().add_witness(last);
     });
+    stop_watching_for_hang();
     handle_fatal_signals(SIG_DFL);
     return result;
   } catch (const std::exception& exception) {

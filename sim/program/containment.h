@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 
@@ -9,8 +10,14 @@
 
 namespace anchor::sim {
 
-// Runs a simulation in this process, and returns a crash as a violation too. Memory may be damaged
-// then, so the process should only report and end. `run` must pass its argument to the world.
+// Ends this process with a signal if its simulation hangs. Call with the count of steps before each
+// one, and with zero at the beginning and in a forked child.
+void watch_for_hang(std::uint64_t steps);
+void stop_watching_for_hang();
+
+// Runs a simulation in this process, and returns a crash or hang as a violation too. Memory may be
+// damaged then, so the process should only report and end. `run` must pass its argument to the
+// world.
 SimulationResult run_contained(const Observe& observe,
                                const std::function<SimulationResult(const Observe&)>& run);
 

@@ -26,7 +26,7 @@ void name_type(CLI::Option& option) {
       {"--output", "FILE"},     {"file", "FILE"},
       {"--bandwidth", "RATE"},  {"--disk-rate", "SIZE"},
       {"--value-size", "SIZE"}, {"--data", "SIZE"},
-      {"directory", "DIR"}};
+      {"directory", "DIR"},     {"--traces", "DIR"}};
   const std::string type = option.get_type_name();
   if (type == "UINT" || type == "FLOAT") option.type_name("N");
   if (type == "TEXT")
@@ -46,7 +46,7 @@ class CommandLine {
     app_.set_version_flag("--version", version_text());
     app_.footer(
         "Exit codes: 0 held; 1 usage; 2 a safety invariant; 3 not linearizable; 4 liveness;\n5 a "
-        "crash or failed assertion; 6 not deterministic.");
+        "crash or failed assertion; 6 not deterministic; 7 an excuse above its ceiling.");
     add_lessons();
     add_seed_commands();
     add_trace_commands();
@@ -83,6 +83,7 @@ class CommandLine {
                    "--time", arguments_.time,
                    "simulated time with faults; up to 12s more and a check of the recovery follow")
                 ->default_str(time),
+            app.add_option("--events", arguments_.events, "end the faults after this many events"),
             app.add_option("--profile", arguments_.profile,
                            "profile of faults; 'anchor-sim profiles' lists them")
                 ->capture_default_str()};
@@ -99,6 +100,17 @@ class CommandLine {
         ->default_str("lessons");
   }
 
+  void add_search_options(CLI::App& app) {
+    arguments_.jobs = std::max(1U, std::thread::hardware_concurrency());
+    app.add_option("--jobs", arguments_.jobs, "number of parallel processes")
+        ->check(CLI::Range(1, 1024).description(""));
+    app.add_flag("--keep-going", arguments_.keep_going, "continue after a violation");
+    add_format(app, arguments_.format);
+    add_simulation_options(app, "20s");
+    app.get_option("--profile")
+        ->description("profile of faults, or 'all'; with a budget, 'default' also means all");
+  }
+
   void add_seed_commands() {
     CLI::App& one =
         add("run", "run one seed, and say which faults the cluster survived", run_command);
@@ -108,14 +120,17 @@ class CommandLine {
     add_simulation_options(one, "60s");
 
     CLI::App& many = add("swarm", "run many seeds and print totals", swarm_command);
-    arguments_.jobs = std::max(1U, std::thread::hardware_concurrency());
     many.add_option("--seeds", arguments_.seeds, "number or range of seeds to run");
     many.add_option("--budget", arguments_.budget, "run new seeds for this long, for example 60s");
-    many.add_option("--jobs", arguments_.jobs, "number of parallel processes")
-        ->check(CLI::Range(1, 1024).description(""));
-    many.add_flag("--keep-going", arguments_.keep_going, "continue after a violation");
-    add_format(many, arguments_.format);
-    add_simulation_options(many, "20s");
+    many.add_flag("--ceilings", arguments_.ceilings, "fail if the checks excuse too much");
+    add_search_options(many);
+
+    CLI::App& explore = add("explore", "run new seeds, and try other futures from rare situations",
+                            explore_command);
+    explore.add_option("--budget", arguments_.budget, "search for this long")->default_str("60s");
+    explore.add_option("--traces", arguments_.output, "write each finding into this directory")
+        ->default_str(".");
+    add_search_options(explore);
 
     add("profiles", "list the profiles of faults", [](const Arguments& /*arguments*/) {
       for (const Profile& profile : profiles())

@@ -160,7 +160,7 @@ Exit run_command(const Arguments& arguments) {
   const ExitCode code =
       print_result(result, options.seed, arguments.time.empty() ? kRunTime : arguments.time, out);
   if (!result.violation && result.excuse.empty()) std::cerr << survival_text(result);
-  if (result.violation) out << "replay: " << replay_line(options, options.seed) << '\n';
+  if (result.violation) out << "replay: " << replay_line(options) << '\n';
   if (!records) return code;
   const auto written = write_output(arguments.output, trace_text(recorder.finish(result)));
   return written ? Exit(code) : std::unexpected(written.error());

@@ -24,7 +24,8 @@ Result<SimulationOptions> simulation_options(const Arguments& arguments, const c
                    "'; 'anchor-sim profiles' lists the profiles");
   const auto time =
       TRY(parse_positive_duration("--time", arguments.time.empty() ? usual_time : arguments.time));
-  return SimulationOptions{arguments.seed.value_or(0), arguments.nodes, time, profile};
+  return SimulationOptions{arguments.seed.value_or(0), arguments.nodes, time, profile,
+                           arguments.events};
 }
 
 Result<void> write_output(const std::string& path, const std::string& text) {

@@ -15,6 +15,7 @@ struct Arguments {
   std::optional<std::uint64_t> seed;
   std::optional<std::size_t> nodes;
   std::string time;
+  std::optional<std::uint64_t> events;
   std::string profile = "default";
   std::string file;    // a trace to read
   std::string output;  // a file to write; "-" is the standard output
@@ -24,6 +25,7 @@ struct Arguments {
   std::string budget;
   std::size_t jobs = 1;
   bool keep_going = false;
+  bool ceilings = false;
   std::string format = "text";
 };
 
@@ -40,6 +42,8 @@ Exit report_command(const Arguments& arguments);
 Exit lessons_command(const Arguments& arguments);
 // On many seeds (swarm_command.cc).
 Exit swarm_command(const Arguments& arguments);
+// Writes its findings into the directory `output`.
+Exit explore_command(const Arguments& arguments);
 
 Result<Duration> parse_positive_duration(const std::string& option, std::string_view text);
 // `usual_time` applies without --time.

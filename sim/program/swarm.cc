@@ -1,6 +1,7 @@
 #include "sim/program/swarm.h"
 
 #include <poll.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -8,60 +9,73 @@
 #include <array>
 #include <cerrno>
 #include <chrono>
+#include <climits>
 #include <cstring>
+#include <memory>
 #include <utility>
 
 #include "core/base/assert.h"
+#include "sim/program/explorer.h"
+#include "sim/search/time_shares.h"
 
 namespace anchor::sim {
 namespace {
 
-using WallClock = std::chrono::steady_clock;
-
 // Each seed that is a multiple of this runs twice.
 constexpr std::uint64_t kTwiceOneIn = 16;
 
-// A child writes this to its pipe when it begins a seed and when the seed has ended. A report is
-// smaller than a pipe's atomic write.
+// A child writes this to its pipe when it begins a seed, when a branch has a violation, and when
+// the seed has ended.
 struct Report {
-  std::uint64_t seed;
-  const Profile* profile;  // a forked child has its parent's addresses
-  bool begins;
-  bool violated;
-  ExitCode kind;
-  std::array<char, 48> invariant;
-  Totals totals;
+  enum class Of : std::uint8_t { kBeginning, kBranch, kEnd };
+
+  void note(const Violation& violation) {
+    kind = violation.kind;
+    violation.invariant.copy(invariant.data(), invariant.size() - 1);
+  }
+
+  Of of = Of::kBeginning;
+  SimulationOptions simulation{};  // a forked child has its parent's addresses
+  std::size_t fork_count = 0;
+  std::array<Fork, Explorer::kMostForks> forks{};
+  ExitCode kind = ExitCode::kHeld;
+  std::array<char, 48> invariant{};
+  Totals totals{};
+  double seconds = 0;
+  double seconds_in_branches = 0;
 };
 static_assert(std::is_trivially_copyable_v<Report>);
+static_assert(sizeof(Report) <= PIPE_BUF, "a report must be written atomically");
 
 void write_report(int pipe, const Report& report) {
   // If the parent is gone, there is no reason to continue.
   if (::write(pipe, &report, sizeof report) != sizeof report) ::_exit(1);
 }
 
-Report run_seed(SimulationOptions options, std::uint64_t seed) {
-  options.seed = seed;
-  SimulationResult result = simulate(options);
-  if (!result.violation && seed % kTwiceOneIn == 0 && simulate(options).hash != result.hash) {
-    result.violation = Violation{ExitCode::kNotDeterministic, "deterministic", ""};
-  }
-  Report report{};
-  report.seed = seed;
-  report.profile = options.profile;
-  if (result.violation) {
-    report.violated = true;
-    report.kind = result.violation->kind;
-    const std::string& id = result.violation->invariant;
-    std::memcpy(report.invariant.data(), id.data(),
-                std::min(id.size(), report.invariant.size() - 1));
-  }
-  report.totals = result;
-  return report;
+// Returns an object that stays the same one in the processes that are forked later.
+template <typename T>
+std::shared_ptr<T> make_shared_with_children() {
+  void* memory =
+      ::mmap(nullptr, sizeof(T), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  ANCHOR_ASSERT(memory != MAP_FAILED, std::strerror(errno));
+  return {new (memory) T(), [](T* object) { ::munmap(object, sizeof(T)); }};
+}
+
+// The runs with the heaviest loads would take most of a budget, although each has only one mix of
+// options and faults. So most runs are short, and a few are whole.
+std::optional<std::uint64_t> events_for(std::uint64_t seed) {
+  Choices choices(~mix64(seed));
+  if (choices.below(32, Stream::kMix) == 0) return std::nullopt;
+  return choices.scaled(4'000, 60'000, Stream::kMix);
+}
+
+double seconds_since(WallTime::time_point began) {
+  return std::chrono::duration<double>(WallTime::now() - began).count();
 }
 
 class Swarm {
  public:
-  explicit Swarm(const SwarmOptions& options) : options_(options), began_(WallClock::now()) {
+  explicit Swarm(const SwarmOptions& options) : options_(options) {
     for (std::size_t job = 0; job < options.jobs; ++job) {
       workers_.push_back({.next_seed = options.first_seed + job});
     }
@@ -71,10 +85,13 @@ class Swarm {
     for (Worker& worker : workers_) start(worker);
     while (std::ranges::any_of(workers_, [](const Worker& worker) { return worker.pid != 0; })) {
       read_reports();
-      if (options_.progress) options_.progress(result_.seeds, result_.totals.events);
+      result_.wall_seconds = seconds_since(began_);
+      result_.situations = board_->rarity.situations();
+      result_.branches = board_->branches;
+      if (options_.progress) options_.progress(result_);
     }
-    std::ranges::sort(result_.violations, {}, &SwarmViolation::seed);
-    result_.wall_seconds = elapsed_seconds();
+    std::ranges::stable_sort(result_.violations, {},
+                             [](const SwarmViolation& each) { return each.simulation.seed; });
     return std::move(result_);
   }
 
@@ -87,13 +104,16 @@ class Swarm {
     std::optional<Report> running{};
   };
 
-  double elapsed_seconds() const {
-    return std::chrono::duration<double>(WallClock::now() - began_).count();
+  WallTime::time_point end() const {
+    return options_.budget ? began_ + *options_.budget : WallTime::time_point::max();
   }
   bool more(std::uint64_t seed) const {
-    if (!result_.violations.empty() && !options_.keep_going) return false;
     if (options_.last_seed && seed > *options_.last_seed) return false;
-    return !options_.budget || WallClock::now() < began_ + *options_.budget;
+    return !board_->stopped && WallTime::now() < end();
+  }
+  void note_violation(Report& report, const Violation& violation) const {
+    report.note(violation);
+    if (!options_.keep_going) board_->stopped = true;
   }
 
   void start(Worker& worker) {
@@ -113,24 +133,37 @@ class Swarm {
 
   // Runs in the child process.
   void work(std::uint64_t seed, int pipe) const {
-    auto shares = options_.shares;
-    if (shares.empty()) shares = {{options_.simulation.profile, 1}};
-    // The time that each profile has had, divided by its weight.
-    std::vector<WallClock::duration> spent(shares.size());
+    Report begin;
+    const auto report_branch = [&](std::span<const Fork> forks, const Violation& violation) {
+      Report report{.of = Report::Of::kBranch, .simulation = begin.simulation};
+      report.fork_count = forks.size();
+      std::ranges::copy(forks, report.forks.begin());
+      note_violation(report, violation);
+      write_report(pipe, report);
+    };
+    const auto yield = make_shared_with_children<double>();
+    Explorer explorer(*board_, *yield, {options_.branches, end(), report_branch});
+    TimeShares shares(options_.profiles.size());
     for (; more(seed); seed += options_.jobs) {
-      const auto next = std::ranges::min_element(spent) - spent.begin();
-      SimulationOptions simulation = options_.simulation;
-      simulation.profile = shares[next].profile;
-      Report begin{};
-      begin.seed = seed;
-      begin.profile = simulation.profile;
-      begin.begins = true;
+      const std::size_t profile = options_.budget ? shares.next() : seed % options_.profiles.size();
+      SimulationOptions& simulation = begin.simulation = options_.simulation;
+      simulation.seed = seed;
+      simulation.profile = options_.profiles[profile];
+      if (options_.budget && !simulation.events) simulation.events = events_for(seed);
       write_report(pipe, begin);
-      const WallClock::time_point began = WallClock::now();
-      const Report end = run_seed(simulation, seed);
-      spent[next] += (WallClock::now() - began) / shares[next].weight;
-      write_report(pipe, end);
-      if (end.violated) return;
+      const WallTime::time_point began = WallTime::now();
+      auto [result, yielded, in_branches] =
+          options_.budget ? explorer.run(simulation) : Explorer::Run{simulate(simulation)};
+      shares.ran(profile, seconds_since(began), yielded);
+      if (!result.violation && seed % kTwiceOneIn == 0 && simulate(simulation).hash != result.hash)
+        result.violation = Violation{ExitCode::kNotDeterministic, "deterministic", ""};
+      Report report{.of = Report::Of::kEnd,
+                    .simulation = simulation,
+                    .totals = result,
+                    .seconds = seconds_since(began),
+                    .seconds_in_branches = in_branches};
+      if (result.violation) note_violation(report, *result.violation);
+      write_report(pipe, report);
     }
   }
 
@@ -153,12 +186,9 @@ class Swarm {
     Report report{};
     const ssize_t size = ::read(worker.pipe, &report, sizeof report);
     if (size != sizeof report) return ended(worker);
-    worker.next_seed = report.seed + options_.jobs;
-    if (report.begins) {
-      worker.running = report;
-      return;
-    }
-    worker.running.reset();
+    worker.next_seed = report.simulation.seed + options_.jobs;
+    if (report.of == Report::Of::kBeginning) worker.running = report;
+    if (report.of == Report::Of::kEnd) worker.running.reset();
     add(report);
   }
 
@@ -167,26 +197,35 @@ class Swarm {
     ::waitpid(worker.pid, nullptr, 0);
     ::close(worker.pipe);
     worker.pid = 0;
-    if (worker.running) {
-      ++result_.seeds;
-      result_.violations.push_back(
-          {worker.running->seed, worker.running->profile, ExitCode::kCrash, "crash"});
-      worker.running.reset();
+    if (auto report = std::exchange(worker.running, std::nullopt)) {
+      report->of = Report::Of::kEnd;
+      note_violation(*report, {ExitCode::kCrash, "crash", ""});
+      add(*report);
     }
     start(worker);
   }
 
   void add(const Report& report) {
-    ++result_.seeds;
-    result_.totals.add(report.totals);
-    if (report.violated) {
-      result_.violations.push_back(
-          {report.seed, report.profile, report.kind, report.invariant.data()});
+    if (report.of == Report::Of::kEnd) {
+      ++result_.seeds;
+      result_.totals.add(report.totals);
+      result_.seconds[report.simulation.profile->name] += report.seconds;
+      result_.seconds_in_branches += report.seconds_in_branches;
     }
+    if (report.kind == ExitCode::kHeld) return;
+    const auto forks = std::span(report.forks).first(report.fork_count);
+    SwarmViolation violation{.simulation = report.simulation,
+                             .forks = {forks.begin(), forks.end()},
+                             .kind = report.kind,
+                             .invariant = report.invariant.data(),
+                             .replay = forks.empty() ? replay_line(report.simulation) : ""};
+    if (options_.found) options_.found(violation);
+    result_.violations.push_back(std::move(violation));
   }
 
   const SwarmOptions& options_;
-  const WallClock::time_point began_;
+  const WallTime::time_point began_ = WallTime::now();
+  const std::shared_ptr<SearchBoard> board_ = make_shared_with_children<SearchBoard>();
   std::vector<Worker> workers_;
   SwarmResult result_;
 };
@@ -197,10 +236,11 @@ SwarmResult run_swarm(const SwarmOptions& options) {
   return Swarm(options).run();
 }
 
-std::string replay_line(const SimulationOptions& options, std::uint64_t seed) {
-  std::string line = "anchor-sim run --seed " + std::to_string(seed);
+std::string replay_line(const SimulationOptions& options) {
+  std::string line = "anchor-sim run --seed " + std::to_string(options.seed);
   if (options.nodes) line += " --nodes " + std::to_string(*options.nodes);
   line += " --time " + std::to_string(options.time / std::chrono::milliseconds(1)) + "ms";
+  if (options.events) line += " --events " + std::to_string(*options.events);
   line += " --profile " + std::string(options.profile->name);
   return line;
 }

@@ -63,9 +63,7 @@ class ActionNotes {
     if (node.disk && node.disk->image().features.level > configure.feature_level)
       return "'level' has no effect below the level of the server's data, " +
              std::to_string(node.disk->image().features.level);
-    const bool same = configure.election_timeout == node.options.election_timeout &&
-                      configure.feature_level == node.options.feature_level &&
-                      configure.leader_priority == node.options.leader_priority &&
+    const bool same = configure.has_options_of(node.options) &&
                       configure.forces == node.options.forces &&
                       configure.gives_up_commit == node.options.gives_up_commit;
     return same ? node.id.name() + " already has these options" : "";

@@ -46,6 +46,14 @@ void describe_step(Syntax& syntax, Configure& configure) {
                      [&] { syntax.convert(configure.leader_priority, 0, UINT32_MAX); });
   syntax.flag("force-new-cluster", configure.forces);
   syntax.flag("give-up-commit", configure.gives_up_commit);
+  OwnLimits& own = configure.limits;
+  syntax.option("heartbeat-interval", own.heartbeat_interval);
+  syntax.option("digest-interval", own.digest_interval);
+  syntax.option("append-bytes", own.append_bytes);
+  syntax.option("window-messages", own.window_messages);
+  syntax.option("snapshot-bytes", own.snapshot_bytes);
+  syntax.option("apply-bytes", own.apply_bytes);
+  syntax.option("work-per-step", own.work_per_step);
 }
 
 void describe_step(Syntax& syntax, Starve& starve) {
@@ -260,12 +268,16 @@ void describe_step(Syntax& syntax, Expect& expect) {
   syntax.option("for", expect.lasts);
 }
 
+void describe_step(Syntax& syntax, Abandon& abandon) {
+  syntax.operand(abandon.request);
+  syntax.flag("half", abandon.may_listen);
+}
+
 // The steps whose fields have the usual names.
 template <typename Step>
 void describe_step(Syntax& syntax, Step& step) {
   if constexpr (requires { step.server; }) syntax.operand(step.server);
   if constexpr (requires { step.servers; }) syntax.operand(step.servers);
-  if constexpr (requires { step.request; }) syntax.operand(step.request);
   if constexpr (requires { step.time; }) syntax.operand(step.time);
   if constexpr (requires { step.lasts; }) syntax.option("for", step.lasts);
 }
@@ -381,6 +393,7 @@ void visit_background_settings(const Visit& visit) {
   of_background("counts-syncs", &Background::counts_syncs);
   of_background("disk-bytes-per-second", &Background::disk_bytes_per_second);
   of_background("longest-slice", &Background::slice_most);
+  of_background("single-inputs", &Background::single_inputs);
   of_background("longest-job", &Background::job_most);
   of_background("damaged-records", &Background::damaged_record_ppm);
   of_background("failed-saves", &Background::failed_save_ppm);

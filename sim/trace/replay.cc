@@ -151,7 +151,7 @@ class Replayer {
     if (const auto* election = std::get_if<Elect>(&step.what)) return elect(election->server);
     const auto* recover = std::get_if<Recover>(&step.what);
     if (recover != nullptr && !check_recovery(driver_, recover->load))
-      return failure("no quorum has its data any more");
+      return failure("no quorum has its data any more, or can tell the right state");
     return {};
   }
 

@@ -78,8 +78,30 @@ struct Restart {
   Server server{};
 };
 
+// Settings that one server may have for itself. Nullopt: as in the setup.
+struct OwnLimits {
+  std::optional<Duration> heartbeat_interval{};
+  std::optional<Duration> digest_interval{};
+  std::optional<std::uint64_t> append_bytes{};
+  std::optional<std::uint64_t> window_messages{};
+  std::optional<std::uint64_t> snapshot_bytes{};
+  std::optional<std::uint64_t> apply_bytes{};
+  std::optional<std::uint64_t> work_per_step{};
+
+  friend bool operator==(const OwnLimits&, const OwnLimits&) = default;
+};
+
+// Returns the setup as a server with these limits has it.
+Setup with_limits(Setup setup, const OwnLimits& own);
+
 // Sets the options of the server's later starts.
 struct Configure {
+  // Compares all but the server, and the two flags that only repairs use.
+  bool has_options_of(const Configure& other) const {
+    return election_timeout == other.election_timeout && feature_level == other.feature_level &&
+           leader_priority == other.leader_priority && limits == other.limits;
+  }
+
   Server server{};
   std::optional<Duration> election_timeout{};  // nullopt: that of the setup
   // An old version differs only in the level that it reports.
@@ -88,6 +110,7 @@ struct Configure {
   bool forces = false;  // --force-new-cluster
   // --give-up-commit, with the name of the commit that is damaged at a start.
   bool gives_up_commit = false;
+  OwnLimits limits{};
 };
 
 struct Pause {
@@ -278,6 +301,7 @@ struct Request {
 // The client of this request disconnects.
 struct Abandon {
   RequestId request{};
+  bool may_listen = false;  // it may have closed only its own side
 };
 
 // Connects a watcher to a server. It then reads from time to time, until the server is gone or ends

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -67,6 +69,16 @@ class Choices {
   Duration between(Duration low, Duration high, Stream stream, std::size_t of = 0) {
     const auto span = static_cast<std::uint64_t>((high - low).count()) + 1;
     return low + Duration(static_cast<Duration::rep>(below(span, stream, of)));
+  }
+  // Returns a number in [low, high]. Each doubling is equally likely, so that small numbers are as
+  // common as large ones. Requires: 0 < low <= high < 2^63.
+  std::uint64_t scaled(std::uint64_t low, std::uint64_t high, Stream stream) {
+    const std::uint64_t from = low << below(std::bit_width(high / low), stream);
+    return std::min(high, from + below(from, stream));
+  }
+  Duration scaled(Duration low, Duration high, Stream stream) {
+    const auto ticks = [](Duration time) { return static_cast<std::uint64_t>(time.count()); };
+    return Duration(static_cast<Duration::rep>(scaled(ticks(low), ticks(high), stream)));
   }
   // Returns true with probability parts_per_million / 1,000,000.
   bool chance(std::uint32_t parts_per_million, Stream stream, std::size_t of = 0) {

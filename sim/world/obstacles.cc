@@ -28,12 +28,14 @@ std::string Obstacles::to_kind(const Restart& restart) const {
 std::string Obstacles::to_kind(const Configure& configure) const {
   if (configure.forces && (state_.setup.damaged_states || state_.copy.up()))
     return "a damaged state or a running copy needs all other servers";
-  const raft::Options& usual = state_.setup.raft;
-  const Duration timeout = configure.election_timeout.value_or(usual.election_timeout);
-  const bool near = timeout >= usual.election_timeout / 2 && timeout <= 2 * usual.election_timeout;
-  if (near && 3 * usual.heartbeat_interval < timeout) return {};
-  return "the election timeout must be from half to twice that of the others, and above three "
-         "heartbeat intervals";
+  const Setup& usual = state_.setup;
+  const Setup own = with_limits(usual, configure.limits);
+  if (const auto valid = check_setup(own); !valid) return valid.error().message;
+  if (own.raft.heartbeat_interval > usual.raft.heartbeat_interval)
+    return "the heartbeat interval must not be above that of the setup";
+  const Duration timeout = configure.election_timeout.value_or(usual.raft.election_timeout);
+  if (3 * usual.raft.heartbeat_interval < timeout) return {};
+  return "the election timeout must be above three of the setup's heartbeat intervals";
 }
 
 std::string Obstacles::to_kind(const JumpClock& /*jump*/) const {
@@ -45,34 +47,20 @@ std::string Obstacles::to_kind(const Move& move) const {
   return node.paused ? node.id.name() + " is paused" : unless_up(move.server);
 }
 
-// Also true while a node still needs a correct state: if the leader were damaged meanwhile, the
-// node would get the leader's damaged state.
-bool Obstacles::any_damaged() const {
-  return std::ranges::any_of(state_.nodes, [](const Node& node) {
+// A majority must stay right. A server that still needs a right state counts as wrong.
+std::string Obstacles::to_kind(const Damage& damage) const {
+  const Setup& setup = state_.setup;
+  if (!setup.damaged_states || setup.nodes < 3)
+    return "damage is repaired only among three or more servers";
+  const auto is_wrong = [](const Node& node) {
     if (node.damaged || node.starts_damaged || (node.up() && !node.replica->serves())) return true;
     return node.disk &&
            node.disk->image().stable.hard_state.distrusted > node.disk->image().snapshot.index;
-  });
-}
-
-// A majority must stay right. A server that lacks entries might be sent a snapshot of a state whose
-// damage has not been detected yet, so logs must stay whole.
-std::string Obstacles::to_kind(const Damage& damage) const {
-  const Setup& setup = state_.setup;
-  if (!setup.damaged_states || setup.nodes < 3 ||
-      setup.raft.trailing_bytes < raft::Options().trailing_bytes ||
-      setup.background.damaged_record_ppm != 0) {
-    return "damage is repaired only among three or more servers whose logs stay whole";
-  }
-  if (any_damaged()) return "another state is still damaged";
-  const Node& node = state_.nodes[damage.server.number];
-  if (!node.up()) return unless_up(damage.server);
-  // An earlier repair has cut this server's log.
-  const raft::LogPosition base = node.replica->raft().state().log.base();
-  const bool is_needed = std::ranges::any_of(state_.nodes, [&](const Node& other) {
-    return other.disk && !other.disk->image().holds(base);
-  });
-  return is_needed ? "another server would need its snapshot" : "";
+  };
+  const auto wrong = static_cast<std::size_t>(std::ranges::count_if(state_.nodes, is_wrong));
+  if (is_wrong(state_.nodes[damage.server.number]) || 2 * (wrong + 1) >= setup.nodes)
+    return "another state is still damaged";
+  return unless_up(damage.server);
 }
 
 bool Obstacles::any_needs_repair() const {
@@ -166,7 +154,8 @@ std::string Obstacles::to_kind(const Clone& clone) const {
 
 std::string Obstacles::to_kind(const Request& request) const {
   const auto* read = std::get_if<Read>(&request.body);
-  if (read != nullptr && read->consistency == Consistency::kLease && !leases_promised(state_.setup))
+  if (read != nullptr && read->consistency == Consistency::kLease &&
+      !allows_lease_reads(state_.setup))
     return "lease reads need clocks that keep to the maximum drift";
   if (const auto* command = std::get_if<kv::Command>(&request.body)) {
     const auto* put = std::get_if<kv::Put>(&command->body);

@@ -51,7 +51,6 @@ class Obstacles {
 
   std::string unless_up(Server server) const;
   std::string unless_stored(Server server) const;
-  bool any_damaged() const;
   bool any_needs_repair() const;
   bool is_in_touch(const Node& node, const Node& leads) const;
   bool all_is_well() const;

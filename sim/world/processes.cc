@@ -9,6 +9,19 @@
 #include "sim/world/violation.h"
 
 namespace anchor::sim {
+namespace {
+
+std::vector<Input> take_inputs(Node& node, bool singly) {
+  constexpr std::size_t kCrowd = 64;
+  if (!singly || node.inputs.size() < 2 || node.inputs.size() > kCrowd)
+    return std::exchange(node.inputs, {});
+  std::vector<Input> first;
+  first.push_back(std::move(node.inputs.front()));
+  node.inputs.erase(node.inputs.begin());
+  return first;
+}
+
+}  // namespace
 
 Processes::Processes(WorldState& state, Transport& transport, RequestDesk& desk)
     : state_(state),
@@ -100,11 +113,12 @@ void Processes::run_replica(Node& node, storage::RecoveredMember recovered,
   node.meets_since.clear();
   damage(node, recovered.store);
   recovered.raft.start_number = ++starts_;
-  Replica::Options options =
-      replica_options(setup, node.options.election_timeout.value_or(setup.raft.election_timeout),
+  Replica::Options& options = node.replica_options =
+      replica_options(with_limits(setup, node.options.limits),
+                      node.options.election_timeout.value_or(setup.raft.election_timeout),
                       state_.choices.draw(Stream::kSetup, node.number));
   options.raft.leader_priority = static_cast<std::uint32_t>(node.options.leader_priority);
-  node.replica.emplace(std::move(options), std::move(recovered.raft), std::move(recovered.store));
+  node.replica.emplace(options, std::move(recovered.raft), std::move(recovered.store));
   const raft::Raft& raft = node.replica->raft();
   raft::ServerStart hello = raft.state().start;
   // An old version cannot open a newer directory.
@@ -147,12 +161,17 @@ void Processes::take_refusal(Node& node, const raft::Peer& refusing) {
 }
 
 void Processes::damage(Node& node, kv::Store& store) {
-  node.damaged = node.damaged && damaged_snapshots_.contains(node.disk->snapshots().digest());
+  SnapshotDisk& snapshots = node.disk->snapshots();
+  node.damaged = !damaged_snapshots_.empty() &&
+                 damaged_snapshots_.contains({snapshots.newest().index, snapshots.digest()});
   const auto damage = std::exchange(node.starts_damaged, std::nullopt);
   if (!damage) return;
   const std::uint64_t sound = store.digest();
-  store.apply(damage->of_sessions ? kv::Command(kv::OpenSession{})
-                                  : kv::Command(kv::Put{"damaged", Bytes(), kv::Always{}}));
+  kv::Command command = damage->of_sessions
+                            ? kv::Command(kv::OpenSession{})
+                            : kv::Command(kv::Put{"damaged", Bytes(), kv::Always{}});
+  if (store.access().enabled()) command.caller = Caller::server();
+  store.apply(command);
   // A full store refuses both commands.
   node.damaged = node.damaged || store.digest() != sound;
 }
@@ -266,11 +285,12 @@ void Processes::take_turn(Node& node) {
       wall->since_epoch = unix_time_at(now) + static_cast<int>(node.number) * 700ms +
                           node.wall_clock_error.value_or(Duration());
   }
-  const std::vector<Input> inputs = std::exchange(node.inputs, {});
+  const std::vector<Input> inputs = take_inputs(node, state_.setup.background.single_inputs);
   check_busy(node, inputs.empty());
   state_.tell(&Witness::stepping, node, inputs);
   Output output = replica.step(node.clock.at(now), inputs);
   follow_events(node, output);
+  if (state_.setup.damaged_states) follow_damage(node, inputs, output);
   const raft::Raft& raft = replica.raft();
   node.peers.follow(raft, now);
   // A step may refuse a write, and then cut the log.
@@ -289,6 +309,7 @@ void Processes::take_turn(Node& node) {
   carry_out(node, std::move(output));
   if (!node.up()) return;
   node.wake.reset();
+  if (state_.setup.background.single_inputs && !node.inputs.empty()) state_.wake(node, now);
   const std::uint64_t memory_bytes = state_.setup.memory_bytes;
   if (memory_bytes > 0 && node.memory.follow(replica.store(), memory_bytes, now)) {
     if (node.memory.room() == MemoryRoom::kShort) state_.count(FaultCounts::kMemoryShortages);
@@ -322,13 +343,26 @@ void Processes::follow_events(Node& node, const Output& output) {
       members_changed_ = state_.now();
     if (std::holds_alternative<raft::SnapshotInstalled>(event)) {
       ++node.snapshots_installed;
-      node.damaged = false;
       if (members_changed_ > node.snapshot_begun)
         state_.count(FaultCounts::kSnapshotsAcrossChanges);
     }
   }
-  if (node.damaged && output.snapshot_save)
-    damaged_snapshots_.insert(output.snapshot_save->store.digest());
+}
+
+// A snapshot passes its state on, right or wrong.
+void Processes::follow_damage(Node& node, const std::vector<Input>& inputs, const Output& output) {
+  for (const raft::Event& event : output.events) {
+    const auto* installed = std::get_if<raft::SnapshotInstalled>(&event);
+    if (installed == nullptr) continue;
+    for (const Input& input : inputs) {
+      const auto* received = std::get_if<SnapshotReceived>(&input);
+      if (received == nullptr || received->file.position != installed->position) continue;
+      node.damaged =
+          damaged_snapshots_.contains({installed->position.index, received->store.digest()});
+    }
+  }
+  if (const auto& save = output.snapshot_save; save && node.damaged)
+    damaged_snapshots_.emplace(save->position.index, save->store.digest());
 }
 
 void Processes::run_job(Node& node, const CompressionJob& job) {

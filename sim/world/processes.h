@@ -2,6 +2,8 @@
 
 #include <cstdint>
 #include <set>
+#include <utility>
+#include <vector>
 
 #include "sim/world/address_upkeep.h"
 #include "sim/world/disk_work.h"
@@ -44,6 +46,7 @@ class Processes {
   void take_turn(Node& node);
   void check_busy(Node& node, bool idle);
   void follow_events(Node& node, const Output& output);
+  void follow_damage(Node& node, const std::vector<Input>& inputs, const Output& output);
   void run_job(Node& node, const CompressionJob& job);
   void carry_out(Node& node, Output output);
   // Returns whether the node's crash is due at this moment.
@@ -60,8 +63,8 @@ class Processes {
   Repairs repairs_;
   SplitMeetings meetings_{state_, [this](Node& node) { stop(node); }};
   ForcedStarts forced_starts_{state_, meetings_};
-  // The digests of the damaged states that were saved as snapshots.
-  std::set<std::uint64_t> damaged_snapshots_;
+  // The indexes and digests of the damaged states that were saved as snapshots.
+  std::set<std::pair<raft::Index, std::uint64_t>> damaged_snapshots_;
   std::uint64_t starts_ = 0;
   std::uint64_t steps_ = 0;
   std::uint64_t elections_ = 0;

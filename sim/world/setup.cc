@@ -88,7 +88,7 @@ Replica::Options replica_options(const Setup& setup, Duration election_timeout,
   raft.election_timeout = election_timeout;
   return {.raft = raft,
           .seed = seed,
-          .leader_wait = 4 * setup.raft.election_timeout,
+          .leader_wait = 4 * election_timeout,
           .waiting_requests = setup.waiting_requests,
           .waiting_bytes = setup.waiting_bytes,
           .apply_bytes = setup.apply_bytes,

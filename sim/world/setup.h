@@ -44,6 +44,8 @@ struct Background {
   // Maximum time until a server goes on with work that a step has left, so that deadlines, messages
   // and faults come between its slices.
   Duration slice_most{};
+  // Each step takes one input, unless a crowd waits. Some checks cannot judge a step with several.
+  bool single_inputs = false;
   // Maximum duration of a CompressionJob.
   Duration job_most = 5ms;
   // Maximum clock drift, fast or slow. If `drift_at_bound`, each clock drifts by exactly this much.
@@ -91,9 +93,10 @@ struct Setup {
   Duration torn_commit_grace = repair::kTornCommitGrace;
 
   Background background{};
-  // Whether states may be damaged. Answers are not checked then, because those before the detection
-  // may be wrong.
+  // Whether states may be damaged. Answers are not checked after the first damage, because those
+  // before its detection may be wrong.
   bool damaged_states = false;
+  // Whether clocks may jump. What depends on their drift is not checked after the first jump.
   bool clock_jumps = false;
   // Checks leaders' leases although the clocks are not sound, to show that the limit is needed.
   bool trusts_any_clock = false;
@@ -121,9 +124,14 @@ inline bool clocks_sound(const Setup& setup) {
   return !setup.clock_jumps && setup.background.drift_ppm <= setup.raft.max_clock_drift_ppm;
 }
 
-// Returns whether lease reads may be sent, and must be linearizable.
+// Returns whether lease reads must be linearizable.
 inline bool leases_promised(const Setup& setup) {
   return clocks_sound(setup) || setup.trusts_any_clock || setup.waits_for_harm;
+}
+
+// Returns whether clients may send lease reads: they are promised at least until a clock jumps.
+inline bool allows_lease_reads(const Setup& setup) {
+  return setup.background.drift_ppm <= setup.raft.max_clock_drift_ppm || leases_promised(setup);
 }
 
 inline bool has_second_connection(const Setup& setup) {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+#include <charconv>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -26,6 +28,14 @@ inline constexpr raft::ClusterId kClusterId{0xa9c402};
 
 inline raft::ServerId id_of(std::size_t number) {
   return raft::ServerId("n" + std::to_string(number + 1));
+}
+
+// The inverse of id_of(). Returns kMostServers for any other id.
+inline std::size_t number_of(const raft::ServerId& id) {
+  const std::string& name = id.name();
+  std::size_t number = 0;
+  if (name.starts_with('n')) std::from_chars(name.data() + 1, name.data() + name.size(), number);
+  return std::min(number - 1, kMostServers);
 }
 
 inline std::string first_address_of(const raft::ServerId& id) {
@@ -100,6 +110,7 @@ struct Node {
   std::optional<repair::Repair> repair{};
   // Nullopt while the process is down.
   std::optional<Replica> replica{};
+  Replica::Options replica_options{};  // of the last replica
   // What the process sends about itself when it connects.
   std::shared_ptr<const raft::ServerStart> start{};
   // By member: the start number of the process whose connection this node has accepted.

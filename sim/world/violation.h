@@ -16,6 +16,7 @@ enum class ExitCode : int {
   kLiveness = 4,
   kCrash = 5,
   kNotDeterministic = 6,
+  kTooManyExcuses = 7,
 };
 
 // A check that failed. Checkers throw it to end the simulation, since later events mean nothing.
@@ -42,6 +43,12 @@ inline void check(bool holds, const char* invariant, std::string_view detail) {
 template <std::invocable Describe>
 void check(bool holds, const char* invariant, const Describe& describe) {
   if (!holds) violated(ExitCode::kSafety, invariant, describe());
+}
+
+// The same for a promise that something happens in time.
+template <std::invocable Describe>
+void check_timely(bool holds, const char* invariant, const Describe& describe) {
+  if (!holds) violated(ExitCode::kLiveness, invariant, describe());
 }
 
 }  // namespace anchor::sim

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string_view>
 #include <variant>
@@ -32,6 +33,20 @@ struct Passage {
 };
 
 using WatchRead = std::variant<Watches::Events, Watches::Resync, kv::Denied>;
+
+template <typename Event>
+bool has_event(const Output& output) {
+  return std::ranges::any_of(
+      output.events, [](const raft::Event& event) { return std::holds_alternative<Event>(event); });
+}
+
+// Visits the messages of a step, also those that wait for the disk.
+template <typename Visit>
+void for_each_message(const Output& output, const Visit& visit) {
+  for (const raft::Message& message : output.messages) visit(message);
+  for (const raft::DeferredMessage& deferred : output.messages_after_persist)
+    visit(deferred.message);
+}
 
 // Is told what happens in a world, and cannot change it. A witness that finds a violation throws
 // it.

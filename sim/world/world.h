@@ -97,7 +97,7 @@ class World {
   void carry_out(const Calm& calm);
   void carry_out(const Request& request) { desk_.submit(at(request.server), request); }
   void carry_out(const Abandon& abandon) {
-    state_.give(*desk_.node_of(abandon.request), ClientGone{abandon.request});
+    state_.give(*desk_.node_of(abandon.request), ClientGone{abandon.request, abandon.may_listen});
   }
   void carry_out(const Watch& watch) { watch_clients_.open(at(watch.server), watch); }
   void carry_out(const EtcdCall& call) { etcd_.perform(call); }

@@ -37,6 +37,21 @@ exits 0 'A client read a value that*6.4.1*clocks drift*led in term*' sh -c "${co
 exits 0 'report.html: A client read a value that*' sh -c "${commands[3]}"
 grep -q '<canvas' report.html || fail "the report has no diagram"
 
+# Clocks that drift too far give findings, in seeds and in branches. The search depends on the
+# machine's speed, so it goes on until a branch has one.
+until compgen -G 'found/*-[0-9]*-????????.trace' >/dev/null; do
+  anchor-sim explore --profile skew --keep-going --budget 1s --jobs 1 --traces found >>explored ||
+    (($? > 1))
+done
+grep -q '^situations [1-9][0-9]*, branches [1-9]' explored || fail "explore prints no progress"
+! grep deterministic explored || fail "a finding of explore does not repeat"
+finding=$(compgen -G 'found/*-[0-9]*-????????.trace' | sed -n 1p)
+grep -qx "replay: anchor-sim replay $finding" explored || fail "explore does not name $finding"
+again=$(anchor-sim replay "$finding" 2>&1 | sed -n 's/.* invariant=\([^ ]*\) .*/\1/p' || true)
+[[ $finding == "found/$again-"* ]] || fail "$finding violates '$again'"
+exits 1 '*cannot write traces into run.trace/x: *--traces*' anchor-sim explore --traces run.trace/x
+exits 1 '*--ceilings needs --seeds and --profile all*' anchor-sim swarm --seeds 1 --ceilings
+
 # The last lesson is that shrunk trace, with comments.
 exits 0 'wrote 8 lessons; open my lessons/index.html *' anchor-sim lessons 'my lessons'
 lesson='my lessons/8-drifting-clocks.trace'

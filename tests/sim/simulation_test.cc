@@ -25,9 +25,9 @@ std::string what(const SimulationResult& result) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0xc74cf97be4ae530e, 0xe22060f55d13c635,
-                                                    0x7f2cbd358303ef11, 0xb46f415886132bfc,
-                                                    0x91ef37ba39494c8c};
+  constexpr std::array<std::uint64_t, 5> kHashes = {0x07fe016cc6bc2db3, 0xd83e260fe65da354,
+                                                    0xe53eb5ee200c85c4, 0xfb526b82693087fe,
+                                                    0x37311a7d46a4d24d};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }
@@ -53,13 +53,13 @@ TEST_P(EachProfile, Holds) {
     EXPECT_FALSE(result.violation) << seed << " " << what(result);
     if (result.writes == 0) ++without_writes;
   }
-  // Faults may fill a whole run. Answers are neither checked nor counted in the profile "damage".
+  // Faults may fill a whole run. Answers are neither checked nor counted after a wrong state.
   EXPECT_TRUE(without_writes <= 1 || profile.name == "damage") << without_writes;
 }
 
-// The last two profiles, "skew" and "skew-harm", must not hold.
+// The last profiles are not sound, and must not hold.
 INSTANTIATE_TEST_SUITE_P(Simulation, EachProfile,
-                         testing::Range<std::size_t>(0, profiles().size() - 2),
+                         testing::Range<std::size_t>(0, sound_profiles().size()),
                          [](const auto& each) { return std::string(profiles()[each.param].name); });
 
 // Shows that lease reads need the limit on clock drift, and that the simulator detects when it is

@@ -104,7 +104,7 @@ TEST_P(SmallDoubts, WriteSurvivesIfItsHolderHasAnsweredAnyStart) {
       lines += "expect a-leader within 5s\nget a\nexpect answer found is new\n";
     const SimulationResult result = replay(trace_of(lines));
     ASSERT_FALSE(result.violation) << history << ": " << result.violation->detail << "\n" << lines;
-    losses += result.beyond_repair;
+    losses += result.excuse.empty() ? 0 : 1;
   }
   // The damage does hit the write.
   EXPECT_EQ(losses > 0, (given.lagging + given.damaged).size() == 2);
@@ -116,7 +116,7 @@ TEST_P(SmallDoubts, WriteInStampedCommitAlwaysSurvives) {
                               "expect a-leader within 5s\nget a\nexpect answer found is new\n";
     const SimulationResult result = replay(trace_of(lines));
     ASSERT_FALSE(result.violation) << history << ": " << result.violation->detail << "\n" << lines;
-    ASSERT_FALSE(result.beyond_repair) << history;
+    ASSERT_EQ(result.excuse, "") << history;
   }
 }
 

@@ -267,11 +267,11 @@ TEST(Trace, StepWithoutSubjectOrPromiseIsSkipped) {
   EXPECT_EQ(verdict_of(trace_of("damage n1\ndamage n2")),
             "3 skipped: another state is still damaged");
   EXPECT_EQ(verdict_of(trace_of("wipe n1\nwipe n2\nrecover")),
-            "4 skipped: no quorum has its data any more");
+            "4 skipped: no quorum has its data any more, or can tell the right state");
   EXPECT_TRUE(
       verdict_of(trace_of("copy-disk n1\nstart-copy")).starts_with("3 skipped: there is no copy"));
-  EXPECT_TRUE(verdict_of(trace_of("get k by-lease\njump-clock n1 1s"))
-                  .starts_with("2 skipped: lease reads need"));
+  EXPECT_TRUE(verdict_of(trace_of("clock-drift 5%\nget k by-lease"))
+                  .starts_with("3 skipped: lease reads need"));
 }
 
 TEST(Trace, CloneIsSkippedWhileTransferIsOnItsWayToLeader) {

@@ -37,7 +37,8 @@ class RefusalTest : public testing::Test {
                                .body = raft::VoteReply{.campaign_term = raft::Term(answered_term),
                                                        .pre_vote = request.pre_vote,
                                                        .granted = false}});
-    return violated_by([&] { check_refusals(node, {&input, 1}, output); });
+    Excuses excuses;
+    return violated_by([&] { check_refusals(node, {&input, 1}, output, excuses); });
   }
 
   // The server's promise to its leader has just ended, but its election timeout has not.

@@ -72,7 +72,8 @@ const std::vector<Part> kLayers{
     {"sim/actors", {"sim/checks", "sim/model", "sim/world"}},
     {"sim/trace", {"sim/actors", "sim/checks", "sim/world"}},
     {"sim/report", {"sim/actors", "sim/checks", "sim/trace", "sim/world"}},
-    {"sim/program", {"sim/actors", "sim/report", "sim/trace", "sim/world"}},
+    {"sim/search", {"sim/actors"}},
+    {"sim/program", {"sim/actors", "sim/report", "sim/search", "sim/trace", "sim/world"}},
 
     {"io/system", {}},
     {"io/text", {}},

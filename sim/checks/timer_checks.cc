@@ -1,0 +1,187 @@
+#include "sim/checks/timer_checks.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "core/base/text.h"
+#include "sim/world/violation.h"
+
+namespace anchor::sim {
+namespace {
+
+// As the manual states them.
+constexpr Duration kPromisedTimeout = 5s;
+constexpr Duration kWhileVoterIsDown = 200ms;
+
+Duration bounded(const raft::State& state, Duration timeout) {
+  return std::max(state.options.election_timeout, std::min(timeout, kPromisedTimeout));
+}
+
+bool wakes_by(const Node& node, Instant time) {
+  return node.replica->deadline().value_or(Instant::max()) <= time;
+}
+
+// Returns the timeout that a leader's message asks for; nullopt if leaders do not send such ones.
+std::optional<Duration> timeout_in(const raft::Message& message, Duration before) {
+  if (const auto* append = std::get_if<raft::AppendEntries>(&message.body)) return append->timeout;
+  if (const auto* beat = std::get_if<raft::Heartbeat>(&message.body)) return beat->timeout;
+  if (std::holds_alternative<raft::InstallSnapshot>(message.body)) return before;
+  return std::nullopt;
+}
+
+bool is_answer_to_leader(const raft::MessageBody& body) {
+  return std::holds_alternative<raft::AppendAccepted>(body) ||
+         std::holds_alternative<raft::AppendRejected>(body) ||
+         std::holds_alternative<raft::HeartbeatReply>(body) ||
+         std::holds_alternative<raft::SnapshotAccepted>(body);
+}
+
+}  // namespace
+
+void TimerChecks::stepping(const Node& node, const std::vector<Input>& /*inputs*/) {
+  timeout_before_ = node.replica->raft().state().timeout;
+}
+
+void TimerChecks::stepped(const Node& node, const std::vector<Input>& inputs,
+                          const Output& output) {
+  if (node.is_copy) return;
+  const raft::Raft& raft = node.replica->raft();
+  check_timely(
+      raft.state().timeout == bounded(raft.state(), raft.state().timeout), "campaigns-in-time",
+      [&] { return node.id.name() + " has a timeout of " + duration_text(raft.state().timeout); });
+  hear_leader(node, inputs, output);
+  check_campaign(node, output);
+  std::optional<Leading>& leading = timers_[node.number].leading;
+  if (leading && leading->term != raft.term()) leading.reset();
+  if (!leading && raft.is_leader())
+    leading = {.term = raft.term(), .members_changed = raft.state().now};
+  if (!leading) return;
+  hear_followers(node, inputs, *leading);
+  if (has_event<raft::ConfigurationAppended>(output)) leading->members_changed = raft.state().now;
+  if (raft.is_leader()) return check_heartbeats(node, output, *leading);
+  check_stepping_down(node, *leading);
+  leading.reset();
+}
+
+// --- Followers ----------------------------------------------------------------------------------
+
+void TimerChecks::hear_leader(const Node& node, const std::vector<Input>& inputs,
+                              const Output& output) {
+  const raft::State& state = node.replica->raft().state();
+  const auto* follower = std::get_if<raft::Follower>(&node.replica->raft().role());
+  if (follower == nullptr || !follower->leader) return;
+  std::optional<Following>& following = timers_[node.number].following;
+  // The first wait for a new leader also follows the server's own measurements.
+  if (!following || has_event<raft::FollowsLeader>(output)) {
+    const Instant latest = state.now + 2 * bounded(state, kPromisedTimeout);
+    following = {state.now, std::min(*follower->election_deadline, latest)};
+  }
+  const auto wait_again = [&](Duration timeout) {
+    following->gives_up = std::max(following->gives_up, state.now + 2 * bounded(state, timeout));
+  };
+  for (const Input& input : inputs) {
+    const auto* received = std::get_if<PeerMessage>(&input);
+    if (received == nullptr) continue;
+    const raft::Message& message = received->message;
+    const auto timeout = timeout_in(message, timeout_before_);
+    if (!timeout || message.term != state.term() || message.to != state.self ||
+        message.from_boot != follower->leader_boot || message.from != *follower->leader)
+      continue;
+    following->heard = state.now;
+    wait_again(*timeout);
+  }
+  // A vote restarts the wait too, also a repeated one.
+  for_each_message(output, [&](const raft::Message& message) {
+    const auto* vote = std::get_if<raft::VoteReply>(&message.body);
+    if (vote != nullptr && vote->granted && !vote->pre_vote) wait_again(timeout_before_);
+  });
+  check_timely(*follower->election_deadline <= std::max(following->gives_up, state.promise.until) &&
+                   state.now < *follower->election_deadline,
+               "campaigns-in-time",
+               [&] { return node.id.name() + " waits for its leader for more than two timeouts"; });
+}
+
+void TimerChecks::check_campaign(const Node& node, const Output& output) const {
+  const raft::State& state = node.replica->raft().state();
+  const std::optional<Following>& following = timers_[node.number].following;
+  for (const raft::Event& event : output.events) {
+    const auto* campaign = std::get_if<raft::CampaignStarted>(&event);
+    const bool gives_up = std::holds_alternative<raft::LeaderLost>(event) ||
+                          (campaign != nullptr && campaign->pre_vote);
+    if (!gives_up || !following) continue;
+    const Duration silence = state.now - following->heard;
+    check_timely(silence >= state.options.election_timeout, "campaigns-in-time", [&] {
+      return node.id.name() + " gives up on its leader after only " + duration_text(silence);
+    });
+  }
+}
+
+// --- Leaders ------------------------------------------------------------------------------------
+
+void TimerChecks::hear_followers(const Node& node, const std::vector<Input>& inputs,
+                                 Leading& leading) {
+  const raft::State& state = node.replica->raft().state();
+  for (const Input& input : inputs) {
+    const auto* received = std::get_if<PeerMessage>(&input);
+    if (received == nullptr || !is_answer_to_leader(received->message.body)) continue;
+    const raft::Message& message = received->message;
+    Answers& answers = leading.followers[number_of(message.from.id)];
+    answers.seen = state.now;
+    if (message.term != leading.term || message.to != state.self ||
+        message.from_boot < answers.boot || !state.configuration().has(message.from))
+      continue;
+    answers.boot = message.from_boot;
+    answers.counted = state.now;
+  }
+}
+
+void TimerChecks::check_heartbeats(const Node& node, const Output& output, Leading& leading) {
+  const raft::State& state = node.replica->raft().state();
+  const raft::Leader& leader = *node.replica->raft().leading();
+  const Duration interval = state.options.heartbeat_interval;
+  const auto too_late = [&] { return node.id.name() + " leaves a heartbeat out"; };
+  if (std::exchange(leading.round, leader.round) == leader.round)
+    return check_timely(state.now < leading.round_began + interval, "heartbeats-in-time", too_late);
+  leading.round_began = state.now;
+  check_timely(wakes_by(node, state.now + interval), "heartbeats-in-time", too_late);
+  Servers told;
+  for_each_message(output, [&](const raft::Message& message) {
+    if (std::holds_alternative<raft::AppendEntries>(message.body))
+      told.add(number_of(message.to.id));
+  });
+  for (const auto& [id, progress] : leader.followers)
+    check_timely(told.has(number_of(id)), "heartbeats-in-time", too_late);
+  check_quorum_is_heard(node, leading);
+}
+
+void TimerChecks::check_quorum_is_heard(const Node& node, const Leading& leading) {
+  const raft::State& state = node.replica->raft().state();
+  const raft::Leader& leader = *node.replica->raft().leading();
+  const auto is_heard = [&](const raft::ServerId& id) {
+    const raft::Progress* progress = leader.follower(id);
+    if (progress == nullptr) return true;
+    const Instant last = std::max(leading.followers[number_of(id)].seen, leading.members_changed);
+    const Duration first_answer = progress->boot == raft::Boot() ? leader.grace : Duration();
+    return state.now - last <= bounded(state, progress->timeout) + first_answer + kWhileVoterIsDown;
+  };
+  // This step may have shortened the timeouts.
+  check_timely(raft::is_quorum(state.configuration(), is_heard) || wakes_by(node, state.now),
+               "steps-down-in-time",
+               [&] { return node.id.name() + " still leads, although it hears no quorum"; });
+}
+
+// Requires: the node has stepped down, and has not left its term.
+void TimerChecks::check_stepping_down(const Node& node, const Leading& leading) {
+  const raft::State& state = node.replica->raft().state();
+  if (!state.is_member() || state.has_blocked_voter()) return;
+  const auto is_heard = [&](const raft::ServerId& id) {
+    const auto& counted = leading.followers[number_of(id)].counted;
+    return id == node.id || (counted && state.now - *counted < state.options.election_timeout);
+  };
+  check_timely(!raft::is_quorum(state.configuration(), is_heard), "steps-down-in-time",
+               [&] { return node.id.name() + " steps down, although it hears a quorum"; });
+}
+
+}  // namespace anchor::sim
