@@ -2,11 +2,13 @@
 # Tests whether the simulator finds known bugs. Each bug is a small patch against the correct
 # sources. The script applies one patch at a time to a scratch copy, builds it, and simulates until
 # an invariant is violated. Patches named control-* break no guarantee, and must not be reported.
-# A bug outside the simulator names the tests of real servers that must fail, in its patch:
-# "Test: GTEST_FILTER". Such a patch is left out with --fuzz, --regressions and --chaos.
+# A bug outside the simulator names the tests that must fail, in its patch: "Test: GTEST_FILTER" for
+# those of real servers, or "Test: core.GTEST_FILTER". The other searches leave such a patch out.
 #
 #   tests/mutants/run.sh [--only ID]... [--budget 120s]    searches on one core for that long
 #   tests/mutants/run.sh [--only ID]... --shrink           also shrinks the trace of each finding
+#   tests/mutants/run.sh [--only ID]... --swarm            searches with plain seeds alone
+#   tests/mutants/run.sh [--only ID]... --proofs           runs the tests in the lines "Proof:"
 #   tests/mutants/run.sh [--only ID]... --fuzz             searches with the fuzzer of clusters
 #   tests/mutants/run.sh [--only ID]... --regressions      replays tests/regressions
 #   tests/mutants/run.sh [--only ID]... --chaos MINUTES    runs the chaos test with real servers
@@ -26,6 +28,8 @@ only=()
 check=false
 shrink=false
 search=seeds
+command=explore
+proofs=false
 chaos=
 seconds=120
 while (($#)); do
@@ -34,6 +38,8 @@ while (($#)); do
     --chaos) search=chaos chaos=${2:?--chaos needs a number of minutes}; shift 2 ;;
     --fuzz | --regressions) search=${1#--}; shift ;;
     --scratch) scratch=$(realpath -m "${2:?--scratch needs a directory}"); shift 2 ;;
+    --swarm) command=swarm; shift ;;
+    --proofs) proofs=true; shift ;;
     --shrink) shrink=true; shift ;;
     --check) check=true; shift ;;
     --budget)
@@ -104,11 +110,17 @@ fi
 build() { ninja -C "$build" "$target" >"$scratch/build.log" 2>&1; }
 
 # Each search prints "seeds N," and, for a finding, "violated seed=SEED invariant=ID".
-search_seeds() { "$build/anchor-sim" swarm --budget "${seconds}s" --jobs 1; }
+search_seeds() {
+  (cd "$scratch/traces" && "$build/anchor-sim" $command --budget ${seconds}s --jobs 1)
+}
 search_chaos() { "$build/chaos" "$chaos" --dir "$scratch/chaos-data"; }
-test_of() { sed -n 's/^Test: //p' "$root/tests/mutants/$1.patch"; }
+test_of() {
+  local line='s/^Test: //p'
+  ! $proofs || line='s/^Proof: /core./p'
+  sed -n "$line" "$root/tests/mutants/$1.patch"
+}
 search_test() {
-  "$build/tests_cluster" --gtest_filter="$(test_of "$1")" |
+  "$build/$target" --gtest_filter="$(test_of "$1" | sed 's/^core\.//')" |
     sed -n 's/^\[=*\] Running \([1-9][0-9]*\) .*/seeds \1,/p
       s/^\[  FAILED  \] \([^ ]*\) (.*/violated seed=0 invariant=\1/p'
 }
@@ -126,14 +138,18 @@ search_regressions() {
   done
 }
 
-# shrink_finding ID SEED: prints the further columns. Fails if the trace is not sound.
+# shrink_finding ID: prints the further columns. Fails if the trace is not sound.
 shrink_finding() {
-  local trace=$scratch/traces/$1.trace began=$SECONDS soundness=sound profile
+  local trace=$scratch/traces/$1.trace whole=$scratch/whole.trace began=$SECONDS soundness=sound
+  local replay
   rm -f "$trace"
-  profile=$(sed -n 's/^replay: .* --profile //p' "$scratch/run.log" | head -n 1)
-  "$build/anchor-sim" run --seed "$2" --time 20s --profile "$profile" \
-    --trace "$scratch/whole.trace" &>/dev/null || true
-  "$build/anchor-sim" shrink "$scratch/whole.trace" -o "$trace" >/dev/null || true
+  read -ra replay < <(sed -n 's/^replay: anchor-sim //p' "$scratch/run.log")
+  if [[ ${replay[0]} == replay ]]; then
+    whole=$scratch/traces/${replay[1]}
+  else
+    "$build/anchor-sim" "${replay[@]}" --trace "$whole" &>/dev/null || true
+  fi
+  "$build/anchor-sim" shrink "$whole" -o "$trace" >/dev/null || true
   "$scratch/correct-$target" replay "$trace" &>/dev/null || soundness=unsound
   printf '\t%s\t%s\t%s' "$(wc -l <"$trace")" $((SECONDS - began)) $soundness
   [[ $soundness == sound ]]
@@ -156,10 +172,13 @@ try() {
   if [[ -n $(test_of "$id") ]]; then
     [[ $search == seeds ]] || return 0
     local search=test target=tests_cluster
+    [[ $(test_of "$id") != core.* ]] || target=tests_core
     if ! build || ! search_test "$id" >"$scratch/run.log" 2>&1; then
       printf '%s\tfails without the bug\t-\t-\t-\n' "$id"
       return 1
     fi
+  elif $proofs; then
+    return 0
   fi
   if ! patch_source <"$file" >"$scratch/patch.log" 2>&1; then
     printf '%s\tdoes not apply\t-\t-\t-\n' "$id"
@@ -174,7 +193,7 @@ try() {
   { time "search_$search" "$id" >"$scratch/run.log" 2>/dev/null || true; } 2>"$scratch/time.log"
   seed=$(sed -n 's/^violated seed=\([0-9]*\) .*/\1/p' "$scratch/run.log" | head -n 1)
   if $shrink && [[ $search == seeds && -n $seed ]]; then
-    more=$(shrink_finding "$id" "$seed") || sound=false
+    more=$(shrink_finding "$id") || sound=false
   elif [[ $search == fuzz && -n $seed ]]; then
     more=$(check_fuzzed "$id") || sound=false
   fi
