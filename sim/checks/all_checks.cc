@@ -108,7 +108,9 @@ void AllChecks::booted(const Node& node, const codec::StableState& stored) {
   const raft::State& state = node.replica->raft().state();
   const DiskImage& image = node.disk->image();
   raft::HardState expected = stored.hard_state;
-  expected.may_be_copy |= state.hard_state.may_be_copy;  // a start may add this note
+  // A start may add this note, and a disk holds it only together with the others.
+  expected.may_be_copy =
+      state.hard_state.may_be_copy || (expected.may_be_copy && stored.notes.kept());
   const bool same_state =
       state.hard_state == expected || state.hard_state.term > stored.hard_state.term;
   check(state.hard_state.longest_promise == stored.hard_state.longest_promise && same_state &&

@@ -73,14 +73,14 @@ TEST(Trace, NoRemovalOfLinesInventsViolation) {
   }
 }
 
-// The first repair cuts n1's log. As leader, n1 would then send its second wrong state to n3.
-TEST(Trace, NoStateIsDamagedWhoseSnapshotAnotherServerNeeds) {
+// The first repair cuts n1's log. As leader, n1 then sends its second wrong state to n3.
+TEST(Trace, StateIsDamagedAlthoughAnotherServerNeedsItsSnapshot) {
   const Trace trace = trace_of(
       "servers 5\nsnapshot-bytes 200\ndigest-interval 500ms\nelect n2\ncrash n3\n"
       "drop snapshot to n1 for 1s\ndamage n1 for 100ms\nput a 1\nwait 1s\ncrash n1\nput b 2\n"
       "wait 3s\ndrop append to n1 for 1s\nrestart n1\nwait 3s\ndamage n1 for 100ms\nwait 500ms\n"
       "transfer to n1\nput c 3 clients 10\nrestart n3\nwait 3s\n");
-  EXPECT_EQ(verdict_of(trace), "17 skipped: another server would need its snapshot");
+  EXPECT_EQ(verdict_of(trace), "held");
 }
 
 TEST(Trace, RegressionsHold) {
