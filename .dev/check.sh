@@ -22,7 +22,9 @@ define_regular_parts() {
   part 'tsan [PATTERN]' 'cmd_test --all --strict --sanitize thread' '' \
     'all tests with ThreadSanitizer (R)'
   part 'fuzz [TARGET] [SECONDS]' check_fuzz '' 'fuzz each target for a minute'
-  part 'seeds [ARGUMENTS]' cmd_sim '--budget 600s' 'simulate new seeds for ten minutes, as sim does'
+  part 'seeds [ARGUMENTS]' cmd_sim '--budget 600s' 'search for bugs for ten minutes, as sim does'
+  part excuses check_excuses '' "the rates at which the simulator's checks do not apply"
+  part branches check_branches '' 'each branch of core/ is simulated, tested or explained'
   part 'profiles [SEED]' 'cmd_sim --profiles' $SRANDOM 'simulate new seeds in each profile'
   part 'compilers [SEEDS]' check_compilers '' 'compare 100 simulations built with g++ and clang'
   part 'properties [SEED]' check_properties $SRANDOM 'the property tests with new cases'

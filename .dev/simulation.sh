@@ -13,23 +13,45 @@ simulate_profiles() {
     [[ $profile != default ]] || count=100
     echo "profile $profile"
     build/anchor-sim swarm --profile "$profile" --seeds "$first..$((first + count - 1))" |
-      grep -vE '^(operations|faults|access|etcd):'
+      grep -vE '^(operations|faults|access|etcd|excuses):'
     first=$((first + 1000))
   done
 }
 
-# report_branches [ARGUMENTS]: prints the branches that a swarm with these arguments rarely takes.
-report_branches() {
-  local counts=build-branches/counts
-  (($# > 0)) || set -- --budget 60s
-  build branches anchor-sim
-  rm -f $counts.*
+# The seeds on which the ceilings of the excuses and the branches that are never taken are checked.
+# While branches are counted, they take about ten minutes of processor time.
+readonly fixed_seeds=(--profile all --seeds 1..1050 --events 20000)
+
+# count_branches ARGUMENT...: runs the simulator, and leaves its counts in build-branches/counts/.
+count_branches() {
+  rm -rf build-branches/counts
   # With %c the counters live in the file, so those of the swarm's child processes are kept too.
-  LLVM_PROFILE_FILE=$counts.%craw build-branches/anchor-sim swarm --jobs 1 "$@" >&2
-  llvm-profdata-22 merge $counts.raw -o $counts.merged
-  llvm-cov-22 export --skip-functions --skip-expansions --instr-profile $counts.merged \
-    --compilation-dir "$PWD" build-branches/anchor-sim core/{raft,repair,storage} |
-    /usr/bin/python3 .dev/rare_branches.py
+  LLVM_PROFILE_FILE=build-branches/counts/simulator.%craw build-branches/anchor-sim "$@" >&2
+}
+
+# report_branches [ARGUMENTS]: prints the branches that a search with these arguments rarely takes.
+report_branches() {
+  build branches anchor-sim >&2
+  local command
+  command=$(search_command "$@")
+  [[ $command == swarm || $* == *--traces* ]] || set -- "$@" --traces build/findings
+  count_branches "$command" "$@"
+  $python .dev/rare_branches.py build-branches
+}
+
+check_branches() {
+  build branches anchor-sim tests_core
+  count_branches swarm "${fixed_seeds[@]}"
+  $python .dev/untaken_branches.py build-branches tests/sim/untaken_branches.txt
+}
+
+check_excuses() {
+  cmd_sim swarm "${fixed_seeds[@]}" --ceilings
+}
+
+# search_command [ARGUMENT...]: given seeds are only run, and new ones are also explored.
+search_command() {
+  if [[ " $*" == *' --seeds'* ]]; then echo swarm; else echo explore; fi
 }
 
 # run_simulator COMMAND [ARGUMENT...]: relative paths start where ./dev was called.
@@ -38,6 +60,8 @@ run_simulator() {
   case $* in
     help) set -- --help ;;
     lessons) set -- lessons "$build/lessons" ;;
+    explore*--traces*) ;;
+    explore*) set -- "$@" --traces "$build/findings" ;;
   esac
   cd "$users_directory" || exit
   exec "$build/anchor-sim" "$@"
@@ -52,8 +76,7 @@ cmd_sim() {
   build release anchor-sim >&2
   case $* in
     --profiles*) simulate_profiles "${*:2}" ;;
-    '') run_simulator swarm --budget 60s ;;
-    -*) run_simulator swarm "$@" ;;
+    '' | -*) run_simulator "$(search_command "$@")" "$@" ;;
     *) run_simulator "$@" ;;
   esac
 }

@@ -21,8 +21,13 @@ class Sim(ProjectCase):
         self.assertEqual(self.sim("lessons"), f"mine: lessons {self.root}/build/lessons")
         self.assertEqual(self.sim("lessons here"), "mine: lessons here")
 
-    def test_options_go_to_swarm(self):
-        self.assertEqual(self.sim(""), "mine: swarm --budget 60s")
+    def test_search_explores_and_writes_findings_into_build(self):
+        traces = f"--traces {self.root}/build/findings"
+        self.assertEqual(self.sim(""), f"mine: explore {traces}")
+        self.assertEqual(self.sim("--budget 5s"), f"mine: explore --budget 5s {traces}")
+        self.assertEqual(self.sim("--traces here"), "mine: explore --traces here")
+
+    def test_given_seeds_go_to_swarm(self):
         self.assertEqual(self.sim("--seeds 5"), "mine: swarm --seeds 5")
 
     def test_help_lists_commands(self):
