@@ -162,7 +162,8 @@ void check_clocks(const std::vector<Node>& nodes, const Node& stepped, const Out
 
 void check_age(const ClusterChecker& cluster, raft::Index applied, Duration age,
                std::uint32_t drift_ppm, Instant now, const std::string& what) {
-  const Duration longest = age * 1'000'000 / (1'000'000 - drift_ppm) + 1us;
+  // One microsecond is for rounding, and one for commits in later steps of the same microsecond.
+  const Duration longest = age * 1'000'000 / (1'000'000 - drift_ppm) + 2us;
   check(applied >= cluster.committed_by(now - longest), "stale-read-age", [&] {
     return what + " has data older than its reported age of " + std::to_string(age.count()) + " us";
   });

@@ -131,7 +131,7 @@ void Disturbances::stepped(const Node& node, const std::vector<Input>& /*inputs*
   if (std::ranges::any_of(output.events, is_upsetting)) record.since = Instant::max();
   if (world_.now() < record.polled + kBetweenPolls) return;
   record.polled = world_.now();
-  if (const raft::Leader* leader = node.replica->raft().leading()) note_transfers(*leader);
+  if (node.replica->raft().is_leader()) note_transfers(node.replica->raft());
   if (!is_sound(node)) {
     record.since = Instant::max();
   } else if (record.since == Instant::max() && has_caught_up(node)) {
@@ -140,10 +140,11 @@ void Disturbances::stepped(const Node& node, const std::vector<Input>& /*inputs*
 }
 
 // A damaged record in the leader's log makes even a follower that lacks one entry need a snapshot.
-void Disturbances::note_transfers(const raft::Leader& leader) {
-  for (const auto& [id, progress] : leader.followers) {
-    if (std::holds_alternative<raft::SendSnapshot>(progress.state) &&
-        number_of(id) < servers_.size())
+void Disturbances::note_transfers(const raft::Raft& leader) {
+  for (const auto& [id, progress] : leader.leading()->followers) {
+    const bool needs_snapshot = std::holds_alternative<raft::SendSnapshot>(progress.state) ||
+                                progress.match < leader.state().mending.unreadable();
+    if (needs_snapshot && number_of(id) < servers_.size())
       servers_[number_of(id)].since = Instant::max();
   }
 }

@@ -44,7 +44,7 @@ class Disturbances final : public Witness {
     return std::min(one, other) * servers_.size() + std::max(one, other);
   }
   void disturb_links(Servers first, Servers second, Lasting lasts, Duration afterwards);
-  void note_transfers(const raft::Leader& leader);
+  void note_transfers(const raft::Raft& leader);
   bool is_sound(const Node& node) const;
   bool has_caught_up(const Node& node) const;
 
