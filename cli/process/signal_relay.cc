@@ -1,8 +1,21 @@
 #include "cli/process/signal_relay.h"
 
 #include <algorithm>
+#include <csignal>
+#include <ranges>
 
 namespace anchor::cli {
+namespace {
+
+// Returns whether the kernel drops the first signal if it is still pending when the second comes.
+bool is_dropped_by(int earlier, int later) {
+  const auto stops = [](int signal) {
+    return signal == SIGTSTP || signal == SIGTTIN || signal == SIGTTOU;
+  };
+  return (earlier == SIGCONT && stops(later)) || (stops(earlier) && later == SIGCONT);
+}
+
+}  // namespace
 
 void SignalRelay::received(int signal, Clock::time_point now) {
   Held held{.signal = signal};
@@ -18,12 +31,16 @@ void SignalRelay::received(int signal, Clock::time_point now) {
 }
 
 // A report counts for all held signals of its number, because the kernel merges equal signals that
-// are pending. Also, timeout(1) signals first its child and then the process group.
+// are pending. Also, timeout(1) signals first its child and then the process group. It counts for
+// the earlier signals that it may have dropped too: passed on late, they would undo it.
 void SignalRelay::reported(const GuardReport& report, Clock::time_point now) {
   if (std::ranges::count(held_, report.number, &Held::signal) == 0)
     held_.push_back({.signal = report.number, .due = now + kHeldFor});
-  for (Held& held : held_) {
-    if (held.signal != report.number) continue;
+  bool is_earlier = false;
+  for (Held& held : held_ | std::views::reverse) {
+    is_earlier |= held.signal == report.number;
+    if (held.signal != report.number && !(is_earlier && is_dropped_by(held.signal, report.number)))
+      continue;
     (report.kind == GuardReport::Kind::kWitnessGot ? held.for_witness : held.for_guard) = true;
   }
 }
