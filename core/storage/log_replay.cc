@@ -29,8 +29,10 @@ bool apply_logged(const std::optional<kv::Command>& command, kv::Store& store,
 }  // namespace
 
 LogReplay::LogReplay(const Options& options, raft::Recovered& recovered, kv::Store& store)
-    : options_(options), recovered_(recovered), store_(store) {
-  if (!recovered.snapshots.empty()) snapshot_index_ = recovered.snapshots.back().position.index;
+    : options_(options),
+      recovered_(recovered),
+      store_(store),
+      snapshot_index_(recovered.snapshot_index()) {
   last_to_apply_ = recovered.commit_index;
   // The snapshot that will replace a wrong state may be as old as this entry.
   const raft::Index distrusted = recovered.hard_state.distrusted;

@@ -120,8 +120,7 @@ Result<Salvaged> salvage(StoredMember stored, SnapshotFiles& snapshots, const Re
   }
   raft::Recovered& found = member->raft;
   std::string gap = incomplete ? damage.front() : gap_of_intact(found);
-  const raft::Index snapshot =
-      found.snapshots.empty() ? raft::Index() : found.snapshots.back().position.index;
+  const raft::Index snapshot = found.snapshot_index();
   const bool diverged = found.hard_state.distrusted > snapshot;
   if (diverged) damage.emplace(damage.begin(), "its data differed from the majority's");
   const bool shortened = found.hard_state.log_end_unknown;
