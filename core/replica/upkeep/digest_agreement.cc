@@ -80,7 +80,8 @@ std::optional<kv::JudgeDigest> DigestAgreement::take_verdict(
     leading_->patience_ends.reset();
     return kv::JudgeDigest{std::exchange(leading_->open, std::nullopt)->value(), digest};
   };
-  const bool unanimous = all_voters_reported(configuration) && !voters_differ(configuration);
+  bool disputed = voters_differ(configuration);
+  const bool unanimous = all_voters_reported(configuration) && !disputed;
   bool possible = false;
   for (const auto& [reporter, report] : reports) {
     const std::uint64_t digest = report.digest;
@@ -95,7 +96,13 @@ std::optional<kv::JudgeDigest> DigestAgreement::take_verdict(
     if (raft::is_quorum(configuration, witnesses_it)) return judged(digest);
     possible = possible || raft::is_quorum(configuration, may_witness_it);
   }
-  if (!reports.contains(self) || !voters_differ(configuration)) {
+  // A learner that differs would go on serving without a verdict, and may be the only right one.
+  const auto has_reported = [&](const raft::ServerId& id) { return reports.contains(id); };
+  const auto differs = [&](const auto& each) {
+    return each.second.digest != reports.begin()->second.digest;
+  };
+  disputed |= raft::is_quorum(configuration, has_reported) && std::ranges::any_of(reports, differs);
+  if (!reports.contains(self) || !disputed) {
     leading_->patience_ends.reset();
     return std::nullopt;
   }

@@ -112,6 +112,15 @@ TEST_F(Agreement, DoesNotFailWhileCopyAgreesAndVoterIsSilent) {
   EXPECT_TRUE(leader_.take_check_due(now_));
 }
 
+TEST_F(Agreement, FailsIfOnlyCopyOutvotesLearner) {
+  report(1, 5);
+  report_copy(2, 5);
+  report(9, 6);  // a learner
+  EXPECT_FALSE(verdict(3));
+  now_ += kPatience;
+  EXPECT_EQ(verdict(3), kv::JudgeDigest{.number = kPoint.value()});
+}
+
 TEST_F(Agreement, FailsWhenNoMajorityIsPossible) {
   report(1, 5);
   report(2, 6);
