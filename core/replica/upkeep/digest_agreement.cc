@@ -82,7 +82,7 @@ std::optional<kv::JudgeDigest> DigestAgreement::take_verdict(
   };
   bool disputed = voters_differ(configuration);
   const bool unanimous = all_voters_reported(configuration) && !disputed;
-  bool possible = false;
+  bool possible = !disputed;  // the voters may still become unanimous
   for (const auto& [reporter, report] : reports) {
     const std::uint64_t digest = report.digest;
     if (unanimous && configuration.is_voter(reporter)) return judged(digest);
@@ -163,10 +163,12 @@ std::optional<Instant> DigestAgreement::deadline(const ReplicaState& replica) co
   return due();
 }
 
-// A snapshot that replaces a wrong or dropped state may lie below the stored commit index, where a
-// start would take it for this server's own. So the note is stored before that snapshot comes.
+// A snapshot may lie below the stored commit index, where a start would take it for this server's
+// own: if it replaces a wrong or dropped state, or if entries overtake it. So the note is stored
+// before that snapshot is complete.
 void note_copy(ReplicaState& replica) {
-  const bool is_copy = replica.may_be_copy() || replica.raft.state().needs_snapshot();
+  const raft::State& raft = replica.raft.state();
+  const bool is_copy = replica.may_be_copy() || raft.needs_snapshot() || raft.snapshots.receiving();
   replica.raft.note_copy(is_copy && replica.store.settings().has(kv::Capability::kNotedCopies));
 }
 

@@ -394,6 +394,20 @@ TEST_F(Digests, RepairedServerBecomesWitnessAgainInIdleCluster) {
   EXPECT_TRUE(reads(3));
 }
 
+// Entries may overtake the snapshot, so a start could not tell its file from the server's own.
+TEST(Copies, AreNotedBeforeTheirSnapshotIsComplete) {
+  Replica::Options options;
+  options.first_settings = {{"feature_level", kv::level_of(kv::Capability::kNotedCopies)}};
+  Servers servers(3, options);
+  servers.elect(1);
+  servers.heartbeat(1);
+  Server& follower = servers[3];
+  ASSERT_TRUE(follower.store().settings().has(kv::Capability::kNotedCopies));
+  EXPECT_FALSE(follower.replica().raft().state().hard_state.may_be_copy);
+  follower.hear(1, raft::InstallSnapshot{.file = {{raft::Index(100), follower.term()}, 100, 1}});
+  EXPECT_TRUE(follower.replica().raft().state().hard_state.may_be_copy);
+}
+
 TEST_F(Digests, OlderSnapshotDoesNotRestoreTrust) {
   const kv::Store before = servers_[1].store();
   const raft::LogPosition position{servers_[1].replica().applied_index(), servers_[1].term()};
