@@ -57,7 +57,7 @@ struct Excuses {
   void add(const Excuses& other) {
     for (std::size_t kind = 0; kind < of.size(); ++kind) add(kind, other.of[kind]);
   }
-  // Returns a line for each rate that is above its ceiling.
+  // Returns a line for each rate that is above its ceiling, or has no cases.
   std::string above_ceilings() const;
 
   std::array<Rate, kKinds> of{};

@@ -16,7 +16,11 @@ void VerdictChecks::booted(const Node& node) {
       kv::level_has(image.stable.notes.features.level, kv::Capability::kNotedCopies);
   Origin& origin = origins_[node.number];
   origin.received = remembers ? std::min(origin.received, snapshot) : raft::Index();
-  const bool in_doubt = node.replica->raft().state().hard_state.may_be_copy;
+  // Another's file may have become durable without being installed.
+  if (origin.known_snapshots.insert(snapshot).second && snapshot >= notes_copies_since_)
+    origin.received = snapshot;
+  origin.may_doubt |= snapshot > image.commit_index;
+  const bool in_doubt = origin.may_doubt && node.replica->raft().state().hard_state.may_be_copy;
   origin.suspected = in_doubt ? node.replica->applied_index() : raft::Index();
 }
 
@@ -37,9 +41,14 @@ void VerdictChecks::stepped(const Node& node, const std::vector<Input>& inputs,
       origin.suspected = std::max(origin.suspected, received->file.position.index);
   }
   for (const raft::Event& event : output.events) {
-    if (const auto* installed = std::get_if<raft::SnapshotInstalled>(&event))
+    if (const auto* installed = std::get_if<raft::SnapshotInstalled>(&event)) {
       origin.received = installed->position.index;
+      origin.known_snapshots.insert(origin.received);
+    }
   }
+  if (output.snapshot_save) origin.known_snapshots.insert(output.snapshot_save->position.index);
+  origin.may_doubt |=
+      !output.snapshot_parts.empty() || node.replica->raft().state().needs_snapshot();
   const auto& noted = node.replica->store().digest_check();
   const auto checkpoint = checkpoints_.find(noted.number);
   if (checkpoint == checkpoints_.end() || checkpoint->second.digest == noted.digest) return;
@@ -54,6 +63,8 @@ void VerdictChecks::apply(const raft::Entry& entry) {
   const auto command = kv::command_to_apply(encoded->payload, entry.term.value());
   if (!command) return;
   const kv::CommandResult result = store_.apply(*command);
+  if (store_.settings().has(kv::Capability::kNotedCopies))
+    notes_copies_since_ = std::min(notes_copies_since_, entry.index);
   if (const auto* noted = std::get_if<kv::DigestNoted>(&result))
     checkpoints_[noted->number] = {noted->digest};
   if (const auto* judged = std::get_if<kv::DigestJudged>(&result))

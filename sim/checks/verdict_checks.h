@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -43,8 +44,10 @@ class VerdictChecks {
   };
   // The indexes at which a node's state last was another's; zero if never.
   struct Origin {
-    raft::Index received{};   // as the node must know
-    raft::Index suspected{};  // as it may believe
+    raft::Index received{};                   // as the node must know
+    raft::Index suspected{};                  // as it may believe
+    bool may_doubt = false;                   // a start may take its snapshot for a copy
+    std::set<raft::Index> known_snapshots{};  // that it has saved, installed or started with
   };
 
   bool is_confirmed_since(const Node& node, raft::Index index) const;
@@ -54,6 +57,7 @@ class VerdictChecks {
   const ClusterChecker& checker_;
   kv::Store store_;
   raft::Index applied_;
+  raft::Index notes_copies_since_{UINT64_MAX};
   std::map<std::uint64_t, Checkpoint> checkpoints_;  // by number
   // By the index of each verdict for the right digest: that of its checkpoint.
   std::map<raft::Index, raft::Index> agreements_{{raft::Index(), raft::Index()}};

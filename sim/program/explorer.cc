@@ -3,12 +3,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cerrno>
 #include <cmath>
-#include <cstring>
+#include <csignal>
+#include <iostream>
 #include <utility>
 
-#include "core/base/assert.h"
 #include "core/base/random.h"
 #include "sim/program/containment.h"
 
@@ -75,7 +74,6 @@ bool Explorer::fork_branch(const Node& node) {
   forks_.push_back({driver_->world().processes().step_count(), last_seed_});
   ++board_.branches;
   const pid_t child = ::fork();
-  ANCHOR_ASSERT(child >= 0, std::strerror(errno));
   if (child == 0) {
     watch_for_hang(0);
     driver_->branch_off(node.number, last_seed_);
@@ -84,8 +82,14 @@ bool Explorer::fork_branch(const Node& node) {
     return true;
   }
   int status = 0;
-  ::waitpid(child, &status, 0);
-  if (status != 0) options_.found(forks_, {ExitCode::kCrash, "crash", ""});
+  if (child > 0) ::waitpid(child, &status, 0);
+  // Neither is the core's fault, and running the branch again would not repeat it.
+  if (child < 0 || (WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL)) {
+    std::cerr << "anchor-sim: a branch could not start or was killed; use fewer --jobs if memory "
+                 "or processes are short\n";
+  } else if (status != 0) {
+    options_.found(forks_, {ExitCode::kCrash, "crash", ""});
+  }
   forks_.pop_back();
   if (leaves_seed) in_branches_ += WallTime::now() - left_seed_;
   return false;

@@ -89,11 +89,16 @@ ExitCode record(const SwarmViolation& finding, const std::string& path) {
                     [&](const Observe& observe) {
                       return simulate_branch(finding.simulation, finding.forks, observe);
                     });
-  if (const auto written = write_output(path, trace_text(recorder.finish(result))); !written) {
+  const Trace trace = recorder.finish(result);
+  if (const auto written = write_output(path, trace_text(trace)); !written) {
     std::cerr << "anchor-sim: " << harmless(written.error().message) << '\n';
     return ExitCode::kUsage;
   }
   const bool same = result.violation && result.violation->invariant == finding.invariant;
+  if (same && !failure_in_child(trace, 10min)) {
+    std::cerr << "anchor-sim: " << harmless(path) << " does not repeat the finding of seed "
+              << finding.simulation.seed << "; this is a bug of the simulator\n";
+  }
   return same ? finding.kind : ExitCode::kNotDeterministic;
 }
 
@@ -240,7 +245,12 @@ Exit explore_command(const Arguments& arguments) {
     return failure("cannot write traces into " + directory.string() + ": " + error.message() +
                    "; name another directory with --traces");
   }
-  options.found = [&](SwarmViolation& finding) { save_finding(finding, directory); };
+  options.found = [&](SwarmViolation& finding) {
+    save_finding(finding, directory);
+    // The totals name it too, but they may be hours away, and Ctrl-C prevents them.
+    if (given.keep_going)
+      std::cerr << "found " << finding.invariant << ": " << finding.replay << '\n';
+  };
   return print_totals(run_with_progress(options), given.format);
 }
 

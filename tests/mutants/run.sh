@@ -120,7 +120,9 @@ test_of() {
   sed -n "$line" "$root/tests/mutants/$1.patch"
 }
 search_test() {
-  "$build/$target" --gtest_filter="$(test_of "$1" | sed 's/^core\.//')" |
+  # A test may also fail by an assertion of the core, a crash or a hang.
+  { timeout 600 "$build/$target" --gtest_filter="$(test_of "$1" | sed 's/^core\.//')" ||
+    { (($? == 1)) || printf '\n[  FAILED  ] crash ()\n'; false; }; } |
     sed -n 's/^\[=*\] Running \([1-9][0-9]*\) .*/seeds \1,/p
       s/^\[  FAILED  \] \([^ ]*\) (.*/violated seed=0 invariant=\1/p'
 }

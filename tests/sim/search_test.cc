@@ -78,8 +78,9 @@ TEST(Choices, ScaledNumbersAreAsOftenSmallAsLarge) {
 
 TEST(Excuses, NameOnlyRatesAboveTheirCeilings) {
   Excuses excuses;
-  const std::uint64_t most = Excuses::kLimits[Excuses::kBeyondRepair].ceiling_ppm;
-  excuses.add(Excuses::kBeyondRepair, {most, 1'000'000});
+  EXPECT_TRUE(excuses.above_ceilings().starts_with("beyond_repair has no cases"));
+  for (std::size_t kind = 0; kind < Excuses::kKinds; ++kind)
+    excuses.add(kind, {Excuses::kLimits[kind].ceiling_ppm, 1'000'000});
   EXPECT_EQ(excuses.above_ceilings(), "");
   excuses.note(Excuses::kBeyondRepair, true);
   EXPECT_TRUE(excuses.above_ceilings().starts_with("beyond_repair excuses "));
