@@ -141,7 +141,12 @@ void AccessChecks::check_command(const raft::Entry& entry) {
   if (!std::holds_alternative<kv::ChangeAccess>(command->body))
     stores_.applied(entry.index, result);
   compression_.applied(entry.index, *command, result, store_);
-  if (denied && has_rights && !std::holds_alternative<kv::LogIn>(command->body)) {
+  // A login is also denied for a wrong token.
+  const bool lacks_right = denied && !std::holds_alternative<kv::LogIn>(command->body);
+  check(!lacks_right || model_.rights(entry.index.previous())
+                            .explains(command->caller, std::get<kv::Denied>(result)),
+        "write-rights", [&] { return who + " is denied for a wrong reason"; });
+  if (lacks_right && has_rights) {
     ++counts_.of[AccessCounts::kDeniedNotOwner];
     const kv::SessionWrite write = command->session.value_or(kv::SessionWrite());
     const auto session = store_.sessions().find(write.session);
@@ -270,10 +275,12 @@ bool AccessChecks::allows(const Request& request, raft::Index index) const {
     if (const auto* key = std::get_if<std::string>(&read->of))
       return rights.allows_read(caller, *key);
     const auto* range = std::get_if<kv::KeyRange>(&read->of);
+    if (range != nullptr && read->accepts_parts)
+      return !rights.readable_parts(caller, *range).empty();
     if (range != nullptr) return rights.allows(caller, kv::Right::kRead, *range);
     if (const auto* transaction = std::get_if<ReadTransaction>(&read->of)) {
       // An invalid transaction is refused before its keys are looked at.
-      const bool valid = kv::fault_in(**transaction, kv::kFeatureLevel).empty();
+      const bool valid = is_valid(**transaction, kv::kFeatureLevel);
       kv::Command reading(valid ? **transaction : kv::Transaction());
       reading.caller = caller;
       return rights.allows(reading);
@@ -341,7 +348,15 @@ void AccessChecks::check_answer(const Process& process, const Request& request,
 void AccessChecks::check_shown(const Request& request, const Outcome& outcome,
                                const States& states) const {
   const Caller& caller = request.caller;
-  if (const auto* list = std::get_if<LeasesRead>(&outcome)) {
+  const auto* read = std::get_if<Read>(&request.body);
+  if (const kv::Denied* denied = denial_in(outcome); denied != nullptr && read != nullptr) {
+    check(states.any([&](raft::Index at) { return model_.rights(at).explains(caller, *denied); }),
+          "read-rights", caller_at(caller, states.last) + " is denied for a wrong reason");
+  } else if (const auto* range = std::get_if<RangeRead>(&outcome); range && read->accepts_parts) {
+    const auto& keys = std::get<kv::KeyRange>(read->of);
+    check(range->readable == model_.rights(states.last).readable_parts(caller, keys), "read-rights",
+          caller_at(caller, states.last) + " is shown wrong parts of a range");
+  } else if (const auto* list = std::get_if<LeasesRead>(&outcome)) {
     const bool root = model_.rights(states.last).allows(caller, kv::Right::kRoot);
     bool right = root ? !list->owner : list->owner == caller.user;
     for (auto at = list->leases.table().tree().begin(); at.valid(); at.next()) {
@@ -358,12 +373,14 @@ void AccessChecks::check_shown(const Request& request, const Outcome& outcome,
       const bool exists = model_.lease_owner(query.id, index).has_value();
       if (!allows(request, index) || exists != told->answer.has_value()) return false;
       if (!exists || query.keep_alive) return true;
+      constexpr std::size_t kKeysMost = 1000;
       std::vector<std::string> keys;
+      std::size_t count = 0;
       for (const auto& [key, state] : model_.range({}, index)) {
-        if (state.lease != query.id) continue;
+        if (state.lease != query.id || ++count > kKeysMost) continue;
         if (model_.rights(index).allows_read(caller, key)) keys.push_back(key);
       }
-      return keys == told->answer->keys;
+      return keys == told->answer->keys && told->answer->more_keys == (count > kKeysMost);
     };
     check(states.any(explains), "lease-rights",
           caller_at(caller, states.last) + " gets a wrong answer about a lease");

@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/text.h"
+#include "core/kv/keys/folders.h"
 #include "sim/checks/clock_checks.h"
 #include "sim/checks/session_checks.h"
 #include "sim/world/violation.h"
@@ -14,6 +15,33 @@ namespace {
 
 void check_linearizable(bool holds, const std::string& detail) {
   if (!holds) violated(ExitCode::kNotLinearizable, "linearizability", detail);
+}
+
+// Lists the readable parts of a range by folders. `expected` are the keys in those parts.
+void check_folders(const RangeRead& read, Model::KeyValues expected, const std::string& what) {
+  const kv::KeyRange& range = read.view.range();
+  const std::size_t prefix_bytes = range.is_prefix() ? range.start.size() : 0;
+  check_linearizable(kv::count_keys(read.view, read.readable) == expected.size(),
+                     what + ": wrong number of readable keys");
+  const std::string wrong = what + ": wrong list of folders";
+  for (const bool reverse : {false, true}) {
+    kv::FolderReader reader(read.view, read.readable, prefix_bytes, reverse);
+    for (auto at = expected.begin(); at != expected.end();) {
+      const std::string& key = at->first;
+      const std::string folder = key.substr(0, key.find('/', prefix_bytes) + 1);
+      const auto end = std::find_if(at + 1, expected.end(), [&](const auto& each) {
+        return folder.empty() || !each.first.starts_with(folder);
+      });
+      check_linearizable(reader.peek() != nullptr, wrong);
+      const kv::FolderReader::Entry entry = reader.next();
+      check_linearizable(entry.item->key() == key && entry.folder == folder &&
+                             std::cmp_equal(entry.key_count, end - at),
+                         wrong);
+      at = end;
+    }
+    check_linearizable(reader.peek() == nullptr, wrong);
+    std::ranges::reverse(expected);
+  }
 }
 
 }  // namespace
@@ -29,7 +57,12 @@ OperationId History::call(ClientRequestBody request, const Caller& caller) {
   Operation operation{
       .request = std::move(request), .after = cluster_.commit_index(), .called = cluster_.now()};
   if (const auto* command = std::get_if<kv::Command>(&operation.request)) {
-    operation.command = command_hash(kv::encode_command(*command, caller));
+    const Bytes encoded = kv::encode_command(*command, caller);
+    // The model sees only the encoded command.
+    kv::Command sent = *command;
+    sent.caller = caller;
+    check_linearizable(kv::decode_command(encoded) == sent, "a command changes when it is encoded");
+    operation.command = command_hash(encoded);
     cluster_.issued(operation.command);
   } else if (const auto* release = std::get_if<ReleaseLock>(&operation.request)) {
     cluster_.locks().released(*release);
@@ -225,11 +258,21 @@ void History::check_range(const Operation& operation, const RangeRead& read, Ins
     kv::RangeView::Reader reader(read.view, reverse);
     for (const auto& [key, state] : expected) {
       const kv::ItemRef item = reader.next();
-      check_linearizable(item && item->key() == key && same(item, state), what + ": " + key);
+      if (!item || item->key() != key || !same(item, state))
+        check_linearizable(false, what + ": " + key);
     }
     check_linearizable(!reader.peek(), what + ": more keys than expected");
     std::ranges::reverse(expected);
   }
+  if (!request.accepts_parts) return;
+  // AccessChecks checks the parts themselves.
+  std::erase_if(expected, [&](const auto& each) {
+    return std::ranges::none_of(
+        read.readable, [&](const kv::KeyRange& part) { return part.contains(each.first); });
+  });
+  check_point(operation, {read.revision, read.applied_index, read.age, expected.empty()}, now,
+              what);
+  check_folders(read, std::move(expected), what);
 }
 
 // The model knows the leases after its last entry only, so older lists are not compared.

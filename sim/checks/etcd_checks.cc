@@ -44,6 +44,9 @@ void EtcdChecks::check_state(raft::Index index, const kv::Store& store) const {
     const auto& [hash, expires_s, caller] = login;
     right &= expires_s == 0 || store.logins().find(number, hash, expires_s - 1) == caller;
     right &= !store.logins().find(number, hash, expires_s);
+    std::string wrong_hash = hash;
+    ++wrong_hash.back();
+    right &= !store.logins().find(number, wrong_hash, 0);
   }
   check(right, "logins-match-log", where);
 }

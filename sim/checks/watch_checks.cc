@@ -56,7 +56,8 @@ void WatchChecks::check_event(const Watch& watch, Place& place, const Watches::E
   check(change.revision <= model_.revision(checker_.commit_index()),
         "watch-shows-what-was-committed", what);
   check_shown_before(watch, place, change.revision);
-  const std::vector<std::string> keys = wanted(watch, change.revision);
+  if (place.seen == 0) place.keys = wanted(watch, change.revision);
+  const std::vector<std::string>& keys = place.keys;
   check(
       place.next == change.revision && place.seen < keys.size() && change.key() == keys[place.seen],
       "watch-ordered", [&] { return what() + ": " + std::string(change.key()); });

@@ -29,6 +29,7 @@ class WatchChecks {
   struct Place {
     kv::Revision next{};
     std::size_t seen = 0;
+    std::vector<std::string> keys{};  // wanted() of `next`, if `seen` is not zero
   };
 
   void check_event(const Watch& watch, Place& place, const Watches::Event& event) const;

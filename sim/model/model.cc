@@ -177,7 +177,7 @@ bool Model::meets(const kv::Condition& condition, const std::optional<KeyValue>&
 
 kv::CommandResult Model::put(const kv::Put& put) {
   const bool own = put.ttl != Duration();
-  if (own && (!kv::valid_ttl(put.ttl) || put.lease != kv::LeaseId())) return kv::InvalidCommand{};
+  if (!is_valid(put)) return kv::InvalidCommand{};
   const auto before = find(put.key);
   if (!meets(put.condition, before)) {
     return kv::ConditionFailed{states_.back().revision,
@@ -230,7 +230,7 @@ bool Model::takes_keys(kv::LeaseId id) const {
 }
 
 kv::CommandResult Model::grant(const kv::GrantLease& grant) {
-  if (!kv::valid_ttl(grant.ttl)) return kv::InvalidCommand{};
+  if (!is_valid_ttl(grant.ttl)) return kv::InvalidCommand{};
   if (leases_.contains(grant.id)) return kv::Unmet{kv::Unmet::Reason::kLeaseExists};
   if (leases_.size() >= settings_.lease_count) return kv::LeasesFull{};
   const bool chosen = grant.id != kv::LeaseId();
@@ -416,15 +416,6 @@ bool same(const kv::Leases& leases, const Model& model) {
                   lease->serial == expected.serial && leases.keys(id) == attached[id] &&
                   leases.key_count(id) == attached[id].size();
          });
-}
-
-bool same(const kv::CommandResult& result, const kv::CommandResult& expected) {
-  if (result.index() != expected.index()) return false;
-  const auto* refused = std::get_if<kv::ChangeRefused>(&result);
-  if (refused != nullptr) return refused->reason == std::get<kv::ChangeRefused>(expected).reason;
-  const auto* noted = std::get_if<kv::DigestNoted>(&result);
-  if (noted != nullptr) return noted->number == std::get<kv::DigestNoted>(expected).number;
-  return std::holds_alternative<kv::Denied>(result) || result == expected;
 }
 
 }  // namespace anchor::sim

@@ -261,6 +261,10 @@ class Model {
 // Returns whether the command is invalid below feature level 4, whatever its sizes are.
 bool is_of_etcd_level(const kv::CommandBody& body);
 bool is_valid(const kv::ChangeSettings& change, const kv::Settings& before);
+// These two require plain values. The first allows the parts of level 4 at any level.
+bool is_valid(const kv::Transaction& transaction, std::uint64_t level);
+bool is_valid(const kv::Put& put);
+bool is_valid_ttl(Duration ttl);
 bool has_view_or_nesting(const kv::Transaction& transaction);
 
 // Returns whether the store's item is the same as the model's.

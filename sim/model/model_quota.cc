@@ -83,7 +83,7 @@ Model::Growth Model::growth_in_session(const kv::CommandBody& body) const {
     growth.before = growth.after = returned_of(erase->key);
   }
   const auto* transaction = std::get_if<kv::Transaction>(&body);
-  if (transaction == nullptr || !kv::fault_in(*transaction, settings_.feature_level).empty()) {
+  if (transaction == nullptr || !is_valid(*transaction, settings_.feature_level)) {
     return growth;
   }
   const Path path = path_of(*transaction, now());

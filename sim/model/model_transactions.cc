@@ -103,7 +103,7 @@ Model::Path Model::path_of(const kv::Transaction& transaction, raft::Index index
 }
 
 kv::CommandResult Model::transact(const kv::Transaction& transaction) {
-  if (!kv::fault_in(transaction, settings_.feature_level).empty()) return kv::InvalidCommand{};
+  if (!is_valid(transaction, settings_.feature_level)) return kv::InvalidCommand{};
   Path path = path_of(transaction, now());
   if (path.unmet) return *path.unmet;
   const std::uint64_t previous = previous_bytes(path.operations);
@@ -125,7 +125,7 @@ kv::CommandResult Model::transact(const kv::Transaction& transaction) {
 }
 
 kv::CommandResult Model::evaluate(const kv::Transaction& transaction, raft::Index index) const {
-  if (!kv::fault_in(transaction, kv::kFeatureLevel).empty()) return kv::InvalidCommand{};
+  if (!is_valid(transaction, kv::kFeatureLevel)) return kv::InvalidCommand{};
   Path path = path_of(transaction, index);
   if (path.unmet) return *path.unmet;
   kv::TransactionDone done{.revision = revision(index), .succeeded = path.succeeded};

@@ -294,12 +294,50 @@ bool Rights::allows(const kv::Command& command) const {
   return allowed;
 }
 
+// Between two bounds of granted ranges, the caller may read all keys or none.
+std::vector<kv::KeyRange> Rights::readable_parts(const Caller& caller,
+                                                 const kv::KeyRange& keys) const {
+  if (allows(caller, Right::kRead, keys)) return {keys};
+  std::set<std::string> bounds{keys.start};
+  for (const auto& [name, role] : roles) {
+    for (const kv::KeyRange& range : role.read)
+      bounds.insert({range.start, range.end.value_or("")});
+  }
+  std::vector<kv::KeyRange> parts;
+  bool in_part = false;
+  for (const std::string& bound : bounds) {
+    if (!keys.contains(bound) || allows_read(caller, bound) == in_part) continue;
+    in_part = !in_part;
+    if (in_part) {
+      parts.push_back({bound, keys.end});
+    } else {
+      parts.back().end = bound;
+    }
+  }
+  return parts;
+}
+
+bool Rights::explains(const Caller& caller, const kv::Denied& denied) const {
+  const User* user = authenticated(*this, caller);
+  if (user == nullptr) return denied == kv::Denied();
+  if (!users.contains(denied.user) || users.at(denied.user).id != caller.user) return false;
+  if (denied.right == Right::kRead || denied.right == Right::kWrite)
+    return !allows(caller, denied.right, denied.keys);
+  return denied.right != Right::kUser && !has_right(*this, user, denied.right) &&
+         denied.keys == kv::KeyRange();
+}
+
 bool Rights::same_as(const kv::Access& access) const {
   std::map<std::string, User> stored;
   for (const auto& [name, user] : access.users()) {
     User& copy = stored[name] = {user->id, std::set(user->roles.begin(), user->roles.end())};
     for (const kv::Credential& token : user->tokens) copy.tokens[token.number] = token.hash;
     if (user->password) copy.password = user->password->number;
+    for (auto [number, hash] : copy.tokens) {
+      if (access.find_token(hash) != Caller{user->id, number}) return false;
+      ++hash.back();
+      if (access.find_token(hash)) return false;
+    }
   }
   const auto same_role = [](const auto& a, const auto& b) {
     return a.first == b.first && same_elements(a.second.rights, b.second->rights) &&

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "core/kv/commands/command.h"
 
@@ -35,6 +36,10 @@ struct Rights {
   bool allows_end(const Caller& caller, UserId owner) const;
   // Ignores who owns the command's session and leases.
   bool allows(const kv::Command& command) const;
+  // Returns the parts of the range that the caller may read. They ascend, and do not touch.
+  std::vector<kv::KeyRange> readable_parts(const Caller& caller, const kv::KeyRange& keys) const;
+  // Returns whether the denial names the caller, and a right that it lacks.
+  bool explains(const Caller& caller, const kv::Denied& denied) const;
 
   // Returns whether a store has exactly these users and roles.
   bool same_as(const kv::Access& access) const;
