@@ -218,8 +218,8 @@ void describe_step(Syntax& syntax, Recover& recover) {
   };
   number("clients", &Load::clients, 1, 64);
   number("watchers", &Load::watchers, 0, 64);
-  number("keys", &Load::keys, 1, 1000);
-  number("value-bytes", &Load::value_bytes_most, 1, 1000);
+  number("keys", &Load::keys, 1, 10'000);
+  number("value-bytes", &Load::value_bytes_most, 1, kv::kValueBytes);
   number("reads", &Load::reads, 0, 100);
   number("lease-reads", &Load::lease_reads, 0, 100);
   syntax.option("think", load.think_most, usual.think_most);

@@ -367,6 +367,12 @@ void describe_part(Syntax& syntax, Read& read) {
     if (!kv::only_reads(transaction)) Syntax::fail("read-txn takes only gets and views; use txn");
     *shared = std::make_shared<const kv::Transaction>(std::move(transaction));
   }
+  if (auto* state = std::get_if<AccessState>(&read.of)) {
+    syntax.option_with("needs", state->right != kv::Right::kRoot, [&] {
+      syntax.choose(state->right, Keywords<8>{"user", "owner", "read", "write", "monitor",
+                                              "operate", "backup", "root"});
+    });
+  }
   if (std::holds_alternative<AllLeases>(read.of) || std::holds_alternative<AccessState>(read.of))
     return;
   syntax.flag("by-lease", read.consistency, Consistency::kLease);
@@ -376,6 +382,9 @@ void describe_part(Syntax& syntax, Read& read) {
   syntax.option("min-revision", read.min_revision);
   syntax.option("revision", read.at_revision);
   if (read.at_revision == kv::Revision()) Syntax::fail("revisions begin with 1");
+  if (!std::holds_alternative<kv::KeyRange>(read.of)) return;
+  syntax.option("examines", read.examined_keys);
+  syntax.flag("folders", read.accepts_parts);
 }
 
 void describe_part(Syntax& syntax, kv::LeaseQuery& query) {

@@ -146,7 +146,7 @@ void Syntax::convert(Bytes& value) {
   }
   const std::size_t begin = position();
   if (next_is("pad", dots != 0)) {
-    convert(dots, 0, kv::kValueBytes);
+    convert(dots, 0, 2 * kv::kValueBytes);
     optional_.push_back({begin, position()});
   }
   if (reads_) value = Bytes::copy_of(text.append(dots, '.'));
