@@ -32,6 +32,9 @@ kv::CommandBody CompressionOperator::choose_change() {
   constexpr std::array kPrefixes{"k0", "k1", "k1", "k1-", "k2", "j", "j0", ""};
   std::vector<std::string> prefixes(draw(3));
   for (std::string& prefix : prefixes) prefix = kPrefixes.at(draw(kPrefixes.size()));
+  // These come close to the limit on the number of prefixes.
+  for (std::size_t more = draw(8) == 0 ? kv::Compression::kExcludedMost - 1 : 0; more > 0; --more)
+    prefixes.push_back("x" + std::to_string(more));
   if (draw(settings.has(kv::Capability::kPrefixChanges) ? 2 : 8) != 0)
     return kv::ChangeCompression{std::move(prefixes), draw(8) == 0};
   // Another change may remove the same prefix first.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <memory>
 #include <utility>
 
 #include "sim/world/unnamed_members.h"
@@ -140,6 +141,7 @@ kv::KeyRange EtcdClients::any_range() {
   if (kind < 2) return kv::KeyRange::of_prefix(kind == 0 ? "k" : "j");
   const std::string key = key_name(draw(mix_.keys + 1));
   if (kind < 4) return kv::KeyRange::of_key(key);
+  if (one_in(4)) return {kind == 4 ? key : "", std::nullopt};
   return {kind == 4 ? key : "j1", std::max(key, key_name(draw(mix_.keys))) + "5"};
 }
 
@@ -154,6 +156,7 @@ etcd::CreateWatch EtcdClients::any_watch() {
                            .notifies_progress = one_in(2)};
   if (one_in(30)) create.range.end = create.range.start;
   if (one_in(200)) create.range = kv::KeyRange::of_key(std::string(kv::kKeyBytes + draw(2), 'k'));
+  if (one_in(200)) create.range.end = std::string(kv::kKeyBytes + 1 + draw(2), 'k');
   return create;
 }
 
@@ -167,8 +170,16 @@ void EtcdClients::use_stream() {
 
 void EtcdClients::use_store() {
   const std::uint64_t kind = draw(30);
-  if (kind < 8)
-    return request(Read{any_range(), kind < 6 ? Consistency::kStale : Consistency::kLinearizable});
+  if (kind < 8) {
+    Read read{any_range(), kind < 6 ? Consistency::kStale : Consistency::kLinearizable};
+    if (one_in(4)) {
+      read.of = std::make_shared<const kv::Transaction>(
+          kv::Transaction{{}, {kv::ViewOperation{any_range()}}, {}});
+    } else if (one_in(4)) {
+      read.at_revision = any_revision();
+    }
+    return request(read);
+  }
   if (kind < 12) return request(kv::LeaseQuery{any_lease(), one_in(3)});
   if (kind < 14) return request(kv::Command(kv::Compact{any_revision()}), true);
   if (kind < 16) return request(kv::Command(kv::DeleteRange{kv::KeyRange::of_prefix("k")}));

@@ -12,9 +12,29 @@ void GreedyClients::start() {
   if (every_ == Duration()) return;
   driver_.after(choices_.between(0us, 2 * every_, Stream::kSlices, 1), [this] {
     send_burst();
+    if (draw(16) == 0) flood_leader();
     if (draw(4) == 0) renew_at_last_moment();
     start();
   });
+}
+
+// All servers together forward more requests, or more bytes, than a leader with small limits holds.
+void GreedyClients::flood_leader() {
+  const Setup& setup = driver_.world().setup();
+  const bool by_count = setup.waiting_bytes == Setup().waiting_bytes;
+  // A server takes half of the limit at once, so two followers do not exceed it.
+  if (by_count && (setup.waiting_requests == Setup().waiting_requests || driver_.size() < 4))
+    return;
+  for (std::size_t server = 0; server < driver_.size(); ++server) {
+    std::string value = "g" + std::to_string(++ordinal_);
+    if (!by_count) value.resize(setup.waiting_bytes, '.');
+    driver_.perform(
+        Request{.server = {server},
+                .body = kv::Command(kv::Put{"g/0", Bytes::copy_of(value), kv::Always{}}),
+                .caller = users_.root(),
+                .timeout = 1s,
+                .clients = by_count ? setup.waiting_requests / 2 : 1});
+  }
 }
 
 void GreedyClients::renew_at_last_moment() {

@@ -21,6 +21,7 @@ class GreedyClients {
  private:
   std::uint64_t draw(std::uint64_t bound) { return choices_.below(bound, Stream::kSlices, 1); }
   void send_burst();
+  void flood_leader();
   void renew_at_last_moment();
   RequestBody choose_request();
   kv::Transaction put_many(bool keeps_values);

@@ -421,6 +421,38 @@ Mix draw_memory(Choices& choices) {
   return mix;
 }
 
+// Default limits, which allow the largest requests. Those are costly, so the run is short.
+Mix draw_large(std::uint64_t snapshot_bytes, Choices& choices) {
+  Mix mix;
+  mix.brief = true;
+  mix.nodes = one_of({1, 2, 2, 3}, choices);
+  mix.clients = 2;
+  mix.watchers = 2;
+  mix.think_most = 200ms;
+  mix.work_per_step = limit(64 << 10, 1000, 16'000, choices);
+  mix.digest_interval = 2s;
+  mix.training_bytes = kNoTraining;
+  mix.snapshot_bytes = snapshot_bytes;
+  mix.raft.trailing_bytes = 0;
+  mix.faults.crashes = {.every = 4s, .longest = 1s};
+  return mix;
+}
+
+// So many keys that the tree has three levels.
+Mix draw_many_keys(Choices& choices) {
+  Mix mix = draw_large(128 << 10, choices);
+  mix.keys = scaled(1200, 4800, choices);
+  return mix;
+}
+
+Mix draw_large_values(Choices& choices) {
+  Mix mix = draw_large(4 << 20, choices);
+  mix.keys = 4;
+  mix.value_bytes_most = kv::kValueBytes;
+  if (coin(choices)) mix.training_bytes = Setup().training_bytes;
+  return mix;
+}
+
 // A run with few requests that begins with a takeover from etcd, or has forced starts, or both.
 Mix draw_starts(Choices& choices) {
   Mix mix = draw_cluster(choices);
@@ -637,6 +669,8 @@ constexpr std::array kProfiles = {
             draw_compression},
     Profile{"memory", "data that fills half of the memory, while its compression changes",
             draw_memory},
+    Profile{"keys", "thousands of keys, in long ranges, transactions and leases", draw_many_keys},
+    Profile{"values", "keys, values and results up to their limits", draw_large_values},
     Profile{"steady", "slow links, disks and processors, with default options and large values",
             draw_steady},
     Profile{"skew",
@@ -649,6 +683,11 @@ constexpr std::array kProfiles = {
 }  // namespace
 
 std::string key_name(std::uint64_t number) {
+  if (number % 4 == 0 && number > 0) {
+    const std::string folder = number % 16 == 0 ? "k2/" : "k1/";
+    return folder + (number % 8 == 0 ? "sub/" : "") + std::to_string(number);
+  }
+  if (number % 12 == 9) return "k2" + std::string(130, '-') + std::to_string(number);
   return (number % 4 == 3 ? "k1-shared-" : "k") + std::to_string(number) +
          (number % 16 == 6 ? "\xff" : "");
 }

@@ -69,8 +69,8 @@ struct Load {
   std::uint64_t lease_reads = 30;
 };
 
-// Returns the name of one of the clients' keys. Some names share their first eight bytes, and some
-// end with the highest byte.
+// Returns the name of one of the clients' keys. Some names share their first eight bytes, some end
+// with the highest byte, some are in folders, and some are long.
 std::string key_name(std::uint64_t number);
 
 // The cluster, load and faults of one simulation.

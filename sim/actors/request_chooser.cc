@@ -10,11 +10,34 @@
 
 namespace anchor::sim {
 
+std::string RequestChooser::any_key() {
+  if (has_large_values() && draw(8) == 0) return std::string(kv::kKeyBytes, 'k');
+  return key_name(draw(load_.keys));
+}
+
+std::size_t RequestChooser::take_room(std::size_t bytes) {
+  bytes = std::min(bytes, room_);
+  room_ -= bytes;
+  return bytes;
+}
+
+// Unlike writes, lists may reach beyond the clients' keys.
+void RequestChooser::choose_list(Read& read) {
+  kv::KeyRange range = choose_range();
+  const std::uint64_t kind = draw(12);
+  if (kind < 2) range.end.reset();
+  if (kind == 2) range = kv::KeyRange::of_prefix(client_.key.substr(0, draw(4)));
+  read.accepts_parts = !range.empty() && draw(3) == 0;
+  if (draw(4) == 0) read.examined_keys = std::uint64_t{1} << draw(12);
+  read.of = std::move(range);
+}
+
 // A client that lists a past revision mostly reads further ranges of it.
 Read RequestChooser::continue_listing() {
-  Read read{.of = draw(2) == 0 ? kv::KeyRange{any_key()} : choose_range(),
+  Read read{.of = kv::KeyRange{any_key()},
             .consistency = draw(2) == 0 ? Consistency::kStale : Consistency::kLinearizable,
             .at_revision = client_.listed};
+  if (draw(2) == 0) choose_list(read);
   if (draw(3) == 0) client_.listed.reset();
   return read;
 }
@@ -22,7 +45,7 @@ Read RequestChooser::continue_listing() {
 Read RequestChooser::choose_read() {
   Read read{.of = client_.key};
   if (draw(40) == 0) return Read{.of = AllLeases()};
-  if (draw(4) == 0) read.of = draw(10) == 0 ? kv::KeyRange{client_.key} : choose_range();
+  if (draw(has_many_keys() ? 2 : 4) == 0) choose_list(read);
   if (draw(100) < load_.lease_reads && allows_lease_reads(driver_.world().setup())) {
     read.consistency = Consistency::kLease;
   } else if (draw(2) == 0) {
@@ -66,7 +89,12 @@ kv::KeyRange RequestChooser::choose_range() {
 
 Bytes RequestChooser::choose_value() {
   std::string value = "c" + std::to_string(number_) + "-" + std::to_string(++client_.ordinal);
-  value.resize(value.size() + draw(load_.value_bytes_most), '.');
+  std::size_t dots = draw(load_.value_bytes_most);
+  if (has_large_values()) {
+    const std::size_t limit = draw(2) == 0 ? kv::kValueBytes : kv::kLargeValueBytes;
+    dots = draw(12) == 0 ? limit + draw(2) - value.size() : dots >> draw(12);
+  }
+  value.append(take_room(dots), '.');
   return Bytes::copy_of(value);
 }
 
@@ -78,12 +106,15 @@ kv::Operation RequestChooser::choose_operation() {
     const kv::LeaseId lease = draw(6) == 0 ? client_.lease : kv::LeaseId();
     return kv::PutOperation{std::move(key), choose_value(), flag, lease};
   }
-  kv::KeyRange range = choose_range();
-  if (kind == 4) return kv::DeleteOperation{std::move(range), flag};
-  const std::uint64_t limit = draw(4);
-  const bool reverse = draw(2) == 0;
-  return kv::GetOperation{
-      .range = std::move(range), .limit = limit, .keys_only = flag, .reverse = reverse};
+  if (kind == 4) return kv::DeleteOperation{choose_range(), flag};
+  return choose_get();
+}
+
+kv::GetOperation RequestChooser::choose_get() {
+  return {.range = choose_range(),
+          .limit = draw(draw(4) == 0 ? load_.keys + 1 : 4),
+          .keys_only = draw(2) == 0,
+          .reverse = draw(2) == 0};
 }
 
 kv::Transaction RequestChooser::choose_transaction() {
@@ -104,7 +135,8 @@ kv::Transaction RequestChooser::choose_many_writes() {
   kv::Transaction transaction;
   const kv::LeaseId lease = draw(2) == 0 ? client_.lease : kv::LeaseId();
   const std::uint64_t deletes_in_eight = std::array{0U, 0U, 4U, 8U}[draw(4)];
-  const std::uint64_t count = std::min<std::uint64_t>(load_.keys, 60);
+  const std::uint64_t count =
+      has_many_keys() ? load_.keys >> draw(5) : std::min<std::uint64_t>(load_.keys, 60);
   const std::uint64_t first = draw(load_.keys - count + 1);
   for (std::uint64_t key = first + count; key-- > first;) {
     if (draw(8) == 0) continue;
@@ -118,24 +150,29 @@ kv::Transaction RequestChooser::choose_many_writes() {
   return transaction;
 }
 
-// Some commands are invalid: they name a setting twice, or have a value that is too large.
+// Some commands are invalid: they name a setting twice, or have a value outside its limits.
 kv::ChangeSettings RequestChooser::choose_settings() {
   kv::ChangeSettings change{{choose_setting()}};
   while (draw(3) == 0) change.values.push_back(choose_setting());
-  if (draw(8) == 0) change.values.back().value = UINT64_MAX;
+  kv::SettingValue& last = change.values.back();
+  const auto setting = std::ranges::find(kv::kSettings, last.name, &kv::Setting::name);
+  if (draw(8) == 0) last.value = draw(2) == 0 ? setting->least - 1 : setting->most + 1;
   return change;
 }
 
 // The limits are either small or large.
 kv::SettingValue RequestChooser::choose_setting() {
   const bool small = draw(2) == 0;
-  switch (draw(6)) {
+  switch (draw(7)) {
+    case 6:
+      return small ? kv::SettingValue{"feature_level", 1}
+                   : kv::SettingValue{"insecure_peers", draw(2)};
     case 5:
       return {"lease_count", small ? 1 + draw(6) : 1000};
     case 0:
       return {"history_revisions", small ? draw(30) : 100'000};
     case 1:
-      return {"history_bytes", small ? draw(10'000) : 1 << 20};
+      return {"history_bytes", small ? draw(draw(8) == 0 ? 2 : 10'000) : 1 << 20};
     case 2:
       return {"session_ttl_ms", 1000 + draw(3000)};
     case 3: {
@@ -152,8 +189,8 @@ std::optional<RequestBody> RequestChooser::use_lease() {
   if (client_.lease == kv::LeaseId()) {
     if (kind == 3 && client_.last_lease != kv::LeaseId())
       return kv::LeaseQuery{client_.last_lease, draw(2) == 0};
-    if (kind > 2) return std::nullopt;
-    return kv::Command(kv::GrantLease{std::chrono::seconds(1 + draw(3))});
+    if (kind > (has_many_keys() ? 20 : 2)) return std::nullopt;
+    return kv::Command(kv::GrantLease{choose_ttl()});
   }
   // The lease then ends by itself.
   if (kind == 0) client_.lease = {};
@@ -211,6 +248,65 @@ std::optional<RequestBody> RequestChooser::use_foreign(const ClientMemory& other
   return kv::LeaseQuery{.id = other.lease, .keep_alive = kind == 6};
 }
 
+// Returns a command with an invalid TTL, or with a lease or session that may not exist.
+kv::Command RequestChooser::choose_mistake() {
+  kv::Put put{client_.key, choose_value(), kv::Always{}};
+  const kv::SessionId session = draw(4) == 0 ? kv::SessionId() : driver_.model().next_session();
+  switch (draw(8)) {
+    case 0:
+      return kv::CloseSession{session};
+    case 1:
+      return {put, kv::SessionWrite{session, draw(2)}};
+    case 2:
+      return kv::GrantLease{999ms};
+    case 3:
+      put.ttl = 999ms;
+      return put;
+    case 4:
+      return kv::RevokeLease{client_.last_lease};
+    case 5:
+      return kv::Transaction{
+          {}, {kv::PutOperation{put.key, put.value, false, client_.last_lease}}, {}};
+    default:
+      put.lease = client_.last_lease;
+      if (draw(3) == 0) put.ttl = 1s;
+      return put;
+  }
+}
+
+// Returns a transaction that reaches one of its limits, or exceeds it by one. Most of it is in the
+// list that does not run, and so costs little.
+RequestBody RequestChooser::choose_near_limit() {
+  const std::size_t excess = draw(2);
+  const kv::KeyRange key = kv::KeyRange::of_key(client_.key);
+  kv::Transaction transaction{{}, {kv::GetOperation{key}}, {}};
+  const std::uint64_t kind = draw(has_many_keys() ? 5 : 4);
+  if (kind == 0) {
+    for (std::size_t depth = 0; depth < kv::kTransactionDepth + excess; ++depth)
+      transaction = {{}, {transaction}, {}};
+  } else if (kind == 1) {
+    const kv::KeyRange range = kv::KeyRange::of_prefix(client_.key);
+    const std::size_t views = draw(kv::kTransactionScans);
+    kv::Transaction scans;
+    scans.compare.assign(kv::kTransactionScans + excess - views, {.key = {}, .range = range});
+    transaction.failure.assign(views, kv::ViewOperation{range, client_.newest});
+    transaction.failure.emplace_back(scans);
+  } else if (kind == 2) {
+    transaction.failure.assign(kv::kTransactionPastViews + excess,
+                               kv::ViewOperation{key, client_.newest});
+  } else if (kind == 3) {
+    const std::string longest(kv::kKeyBytes + excess, 'k');
+    transaction.failure.emplace_back(kv::GetOperation{
+        draw(2) == 0 ? kv::KeyRange{longest, "l"} : kv::KeyRange{"k", longest + "k"}});
+  } else {
+    transaction.failure.assign(kv::kExtendedElements + excess - 1, kv::GetOperation{key});
+  }
+  // The others would not fit into a small log, or into a message.
+  const bool may_write = kind == 1 || (kind == 0 && excess == 0) || kind == 4;
+  if (may_write && draw(2) == 0) return kv::Command(std::move(transaction));
+  return Read{std::make_shared<const kv::Transaction>(std::move(transaction))};
+}
+
 // Only plain operations touch these keys, so that KeyHistories can check them.
 RequestBody RequestChooser::use_register() {
   client_.key = "j" + std::to_string(draw(2));
@@ -229,6 +325,7 @@ RequestBody RequestChooser::choose(const ClientMemory* neighbour) {
   auto foreign = neighbour != nullptr ? use_foreign(*neighbour) : std::nullopt;
   // A write of a session comes again, long after its answer.
   if (!foreign && draw(100) == 0) foreign = std::exchange(client_.old_request, std::nullopt);
+  if (!foreign && draw(60) == 0) foreign = choose_mistake();
   client_.foreign = foreign.has_value();
   if (foreign) return *std::move(foreign);
   RequestBody request = choose_new();
@@ -239,6 +336,7 @@ RequestBody RequestChooser::choose(const ClientMemory* neighbour) {
 RequestBody RequestChooser::choose_new() {
   if (client_.listed) return continue_listing();
   if (draw(12) == 0) return use_register();
+  if (draw(has_many_keys() ? 30 : 200) == 0) return choose_near_limit();
   if (draw(100) < load_.reads) return choose_read();
   if (auto request = use_etcd()) return *std::move(request);
   if (auto request = use_lease()) return *std::move(request);
@@ -264,7 +362,8 @@ RequestBody RequestChooser::choose_new() {
 kv::CommandBody RequestChooser::choose_write() {
   const std::uint64_t kind = draw(20);
   if (kind == 0) return kv::DeleteRange{choose_range()};
-  if (kind == 1 && draw(3) == 0) return choose_many_writes();
+  if (has_many_keys() ? kind >= 14 : kind == 1 && draw(3) == 0) return choose_many_writes();
+  if (has_large_values() && kind >= 17) return choose_large_result();
   if (kind < 5) return choose_transaction();
 
   const auto seen = client_.seen.find(client_.key);
@@ -282,7 +381,7 @@ kv::CommandBody RequestChooser::choose_write() {
   kv::Put put{client_.key, choose_value(), condition, want_previous};
   const std::uint64_t leased = draw(6);
   if (leased == 0) put.lease = client_.lease;
-  if (leased == 1) put.ttl = std::chrono::seconds(1 + draw(3));
+  if (leased == 1) put.ttl = choose_ttl();
   return put;
 }
 
@@ -292,7 +391,7 @@ std::optional<RequestBody> RequestChooser::use_etcd() {
   if (draw(5) != 0) return std::nullopt;
   const std::uint64_t kind = draw(40);
   if (kind == 0) return kv::Command(kv::Compact{choose_revision()});
-  if (kind == 1) return kv::Command(choose_many_views());
+  if (kind == 1) return kv::Command(choose_large_result());
   if (kind < 4) {
     std::string hash;
     kv::append_number(hash, choices_.draw(Stream::kEtcd, number_));
@@ -304,7 +403,7 @@ std::optional<RequestBody> RequestChooser::use_etcd() {
     // The client's last id, which the store may have assigned, or one that clients share.
     const kv::LeaseId shared(draw(2) == 0 ? UINT64_MAX : std::uint64_t{1} << 40);
     const kv::LeaseId id = draw(2) == 0 ? client_.last_lease : shared;
-    return kv::Command(kv::GrantLease{std::chrono::seconds(1 + draw(3)), id});
+    return kv::Command(kv::GrantLease{choose_ttl(), id});
   }
   kv::Command command(choose_extended(true));
   // A session refuses some of these transactions.
@@ -349,7 +448,8 @@ kv::Compare RequestChooser::choose_compare(bool extended) {
       compare.with = (exact ? state->lease : client_.last_lease).value();
       break;
     case kValue:
-      compare.with = exact ? state->value : Bytes::copy_of("c" + std::to_string(number_));
+      compare.with = exact ? choose_compared_value(state->value)
+                           : Bytes::copy_of("c" + std::to_string(number_));
       break;
     case kExists:
       compare.compare = static_cast<kv::CompareOperator>(draw(2));
@@ -361,6 +461,13 @@ kv::Compare RequestChooser::choose_compare(bool extended) {
   return compare;
 }
 
+// Returns the stored value, or one of the same size that differs in its last byte.
+Bytes RequestChooser::choose_compared_value(const Bytes& stored) {
+  std::string value(stored.text().substr(0, take_room(stored.size())));
+  if (!value.empty() && draw(3) == 0) value.back() = draw(2) == 0 ? '!' : '\xff';
+  return Bytes::copy_of(value);
+}
+
 kv::Transaction RequestChooser::choose_extended(bool writes, std::size_t depth) {
   const auto operation = [&]() -> kv::Operation {
     const std::uint64_t kind = draw(writes ? 8 : 3);
@@ -369,7 +476,7 @@ kv::Transaction RequestChooser::choose_extended(bool writes, std::size_t depth) 
       const kv::Revision at = draw(3) == 0 ? choose_revision() : kv::Revision();
       return kv::ViewOperation{choose_range(), at};
     }
-    if (kind == 2) return kv::GetOperation{choose_range(), draw(3)};
+    if (kind == 2) return choose_get();
     if (kind == 3) return kv::DeleteOperation{kv::KeyRange::of_key(client_.key), draw(2) == 0};
     kv::Operation usual = choose_operation();
     if (auto* put = std::get_if<kv::PutOperation>(&usual)) {
@@ -379,7 +486,8 @@ kv::Transaction RequestChooser::choose_extended(bool writes, std::size_t depth) 
     return usual;
   };
   kv::Transaction transaction;
-  if (draw(4) != 0) transaction.compare.push_back(choose_compare(true));
+  for (std::uint64_t count = std::array{0U, 1U, 1U, 2U}[draw(4)]; count > 0; --count)
+    transaction.compare.push_back(choose_compare(true));
   for (auto* branch : {&transaction.success, &transaction.failure}) {
     for (std::uint64_t count = 1 + draw(2); count > 0; --count) branch->push_back(operation());
   }
@@ -387,8 +495,9 @@ kv::Transaction RequestChooser::choose_extended(bool writes, std::size_t depth) 
 }
 
 // Returns a put and views whose result is about as large as a leader's reply may be, or larger.
-// Large values would do the same, but would not fit the small limits of the simulated servers.
-kv::Transaction RequestChooser::choose_many_views() {
+// Large values would do the same, but would not fit the small limits of most simulated servers.
+// With large values, gets or overlapping deletes reach the limit of a result instead.
+kv::Transaction RequestChooser::choose_large_result() {
   constexpr std::size_t kReplyBytes = 64 << 10;
   constexpr std::size_t kMostViews = 64;
   const kv::KeyRange all = kv::KeyRange::of_prefix("k");
@@ -397,10 +506,16 @@ kv::Transaction RequestChooser::choose_many_views() {
   for (const auto& [key, state] : checker.model().range(all, checker.commit_index())) {
     bytes += kv::kItemBytes + key.size() + state.value.size();
   }
-  const std::size_t needed = kReplyBytes / bytes + draw(3);
+  const std::uint64_t kind = has_large_values() ? draw(4) : 0;
+  const std::size_t needed =
+      (kind == 0 ? kReplyBytes : kv::kTransactionResultBytes) / bytes + draw(3);
+  kv::Operation repeated = kv::ViewOperation{all};
+  if (kind == 1) repeated = kv::DeleteOperation{all, true};
+  if (kind > 1) repeated = kv::GetOperation{.range = all, .reverse = kind == 2};
   kv::Transaction transaction;
-  transaction.success.assign(needed <= kMostViews ? needed : 1, kv::ViewOperation{all});
-  transaction.success.emplace_back(kv::PutOperation{client_.key, choose_value()});
+  transaction.success.assign(needed <= kMostViews ? needed : 1, repeated);
+  if (kind != 1)
+    transaction.success.emplace_back(kv::PutOperation{client_.key, choose_value(), kind > 1});
   return transaction;
 }
 

@@ -1,6 +1,7 @@
 #include "sim/actors/users.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "core/kv/tables/numbered_table.h"
@@ -137,12 +138,18 @@ void Users::act() {
     return later(rights().enabled ? 2 * mix_.access_changes_every : kSoon);
   }
   if (draw(4) == 0) use_own_credential(*node);
+  if (draw(2) == 0) list_parts(*node);
   // This user normally lacks the right.
   if (draw(8) == 0) submit(*node, raft::AdminRequest(raft::TransferLeadership{}), caller_for(0));
   const Caller caller = draw(10) == 0 ? caller_for(0) : root();
   submit(*node, kv::Command(any_change()), caller);
   if (driver_.model().settings().has(kv::Capability::kEtcdRules)) use_etcd_rules(*node, caller);
   if (draw(4) == 0) submit(*node, Read{AccessState()}, caller);
+  using enum kv::Right;
+  const kv::Right right = std::array{kUser, kMonitor, kOperate, kBackup}[draw(4)];
+  submit(*node, Read{AccessState{right}}, caller_for(0));
+  for (std::size_t left = draw(32) == 0 ? kv::kMaxTokensPerUser : 0; left > 0; --left)
+    submit(*node, kv::Command(kv::ChangeAccess{kv::AddToken{user_name(0), new_hash()}}), caller);
   later(mix_.access_changes_every);
 }
 
@@ -168,17 +175,36 @@ void Users::use_etcd_rules(std::size_t node, const Caller& caller) {
 void Users::use_own_credential(std::size_t node) {
   const Caller caller = caller_for(draw(kUserCount));
   const Model::Logins& logins = driver_.model().logins(driver_.checker().commit_index());
-  if (!logins.empty() && draw(2) == 0) {
+  if (draw(16) == 0) {
+    // More logins expire together than the next one drops.
+    const kv::Command login(kv::LogIn{new_hash(), 0, 1});
+    driver_.perform(Request{.server = {node}, .body = login, .caller = caller, .clients = 20});
+  } else if (!logins.empty() && draw(2) == 0) {
     const auto& [number, login] =
         *std::next(logins.begin(), static_cast<std::ptrdiff_t>(draw(logins.size())));
     const auto& [hash, expires_s, owner] = login;
-    const kv::LogIn renewal{hash, expires_s - draw(2), expires_s - 1 + draw(5), number};
+    const kv::LogIn renewal{draw(8) == 0 ? new_hash() : hash, expires_s - draw(2),
+                            expires_s - 1 + draw(5), number};
     submit(node, kv::Command(renewal), draw(4) == 0 ? caller : owner);
   } else if (draw(2) == 0) {
     submit(node, kv::Command(kv::ChangeAccess{kv::ChangeOwnPassword{"password"}}), caller);
   } else {
     submit(node, kv::Command(kv::ChangeAccess{kv::ReplaceOwnToken{new_hash()}}), caller);
   }
+}
+
+void Users::list_parts(std::size_t node) {
+  for (const char* prefix : {"", "k", "k1/"}) {
+    const Read list{.of = kv::KeyRange::of_prefix(prefix),
+                    .consistency = draw(2) == 0 ? Consistency::kStale : Consistency::kLinearizable,
+                    .accepts_parts = true};
+    submit(node, list, log_in(rights(), "lister"));
+  }
+  kv::Role role{"parts"};
+  for (std::uint64_t count = 1 + draw(6); count > 0; --count) role.read.push_back(any_range());
+  submit(node, kv::Command(kv::ChangeAccess{kv::SetRole{role}}), root());
+  if (!rights().users.contains("lister"))
+    submit(node, kv::Command(kv::ChangeAccess{kv::AddUser{"lister", {role.name}}}), root());
 }
 
 std::vector<kv::ChangeAccess> Users::repairs() {
@@ -236,7 +262,8 @@ kv::ChangeAccess Users::any_change() {
       return {kv::GrantRole{user, role.name, draw(2) == 0}};
     case 12:
       if (role.write.empty()) return {kv::AddRole{role.name}};
-      return {kv::GrantKeys{role.name, role.write.front(), draw(2) == 0, draw(2) == 0}};
+      return {kv::GrantKeys{role.name, draw(3) == 0 ? any_range() : role.write.front(),
+                            draw(2) == 0, draw(2) == 0}};
     case 13:
       return {kv::AddUser{
           "root", {draw(4) == 0 ? role.name : "root"}, "", draw(2) == 0 ? "" : "password"}};
@@ -248,11 +275,23 @@ kv::ChangeAccess Users::any_change() {
 }
 
 kv::Role Users::narrowed(kv::Role role) {
-  role.rights = {kv::Right::kMonitor, kv::Right::kBackup};
+  role.rights = {draw(2) == 0 ? kv::Right::kMonitor : kv::Right::kBackup};
   std::vector<kv::KeyRange>& ranges = draw(2) == 0 ? role.read : role.write;
   const std::string key = key_name(draw(mix_.keys + 1));
   ranges = {kv::KeyRange::of_key(key), kv::KeyRange::of_prefix("lock/m0/")};
+  for (std::uint64_t more = draw(4); more > 0; --more) ranges.push_back(any_range());
   return role;
+}
+
+// Such ranges overlap, touch and contain each other.
+kv::KeyRange Users::any_range() {
+  const std::string first = key_name(draw(mix_.keys + 1));
+  const std::string second = key_name(draw(mix_.keys + 1));
+  const auto& [low, high] = std::minmax(first, second);
+  const std::uint64_t kind = draw(6);
+  if (kind == 0) return {first, std::nullopt};
+  if (kind == 1) return {"", first};
+  return kind == 2 || low == high ? kv::KeyRange::of_prefix(first) : kv::KeyRange{low, high};
 }
 
 bool Users::maybe_remove(const Caller& caller) {
@@ -266,10 +305,10 @@ bool Users::maybe_remove(const Caller& caller) {
   return false;
 }
 
-// The store requires that hashes differ in their first eight bytes.
+// The store requires that hashes differ in their first eight bytes. Some are in use already.
 std::string Users::new_hash() {
   std::string hash;
-  kv::append_number(hash, choices_.draw(Stream::kAccess));
+  kv::append_number(hash, draw(8) == 0 ? 1 : choices_.draw(Stream::kAccess));
   hash.resize(kv::kTokenHashBytes);
   return hash;
 }

@@ -49,7 +49,10 @@ class Users {
   void use_etcd_rules(std::size_t node, const Caller& caller);
   // Renews a login, or replaces the caller's password or token.
   void use_own_credential(std::size_t node);
+  // Lists folders as a user that may read only a few ranges, and changes those.
+  void list_parts(std::size_t node);
   kv::Role narrowed(kv::Role role);
+  kv::KeyRange any_range();
   // Returns the user with one of its credentials; an anonymous caller if it does not exist.
   Caller log_in(const Rights& in, const std::string& name);
   // Returns a node that is up, mostly the leader; nullopt if the chosen node is down.

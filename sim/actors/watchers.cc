@@ -54,6 +54,8 @@ Watch Watchers::any_watch(std::size_t number) {
   if (kind < 2) watch.range = kv::KeyRange::of_prefix(kind == 0 ? "k" : key);
   if (kind == 2) watch.range.end = std::max(key, key_name(draw(load_.keys))) + "5";
   if (kind == 3) watch.range.end = draw(4) == 0 ? std::nullopt : std::optional<std::string>("l");
+  // These names are long, and differ only at their ends.
+  if (kind == 4 && draw(3) == 0) watch.range = kv::KeyRange::of_prefix(key_name(9 + 12 * draw(2)));
   const std::uint64_t back = draw(50);
   const std::uint64_t from = driver_.model().revision(driver_.checker().commit_index()).value() +
                              (draw(8) == 0 ? draw(20) : 0);

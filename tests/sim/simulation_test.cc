@@ -25,9 +25,9 @@ std::string what(const SimulationResult& result) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0x07fe016cc6bc2db3, 0xd83e260fe65da354,
-                                                    0xe53eb5ee200c85c4, 0xfb526b82693087fe,
-                                                    0x37311a7d46a4d24d};
+  constexpr std::array<std::uint64_t, 5> kHashes = {0xb2d65cc14a6256df, 0x89ed3d3221bba514,
+                                                    0xc44c0b9e2db62032, 0xfb526b82693087fe,
+                                                    0x9d27b9847bcee531};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }
