@@ -8,6 +8,7 @@
 #include "core/base/assert.h"
 #include "core/base/random.h"
 #include "core/storage/recovery.h"
+#include "sim/world/round_trip_check.h"
 
 namespace anchor::sim {
 namespace {
@@ -249,6 +250,9 @@ storage::StoredMember Disk::stored() const {
                                .features = image_.features,
                                .discarded_index = image_.discarded,
                                .expected_id = image_.stable.self.id};
+  check_round_trip(image_.member_records,
+                   codec::decode_member_records(image_.stable.cluster_id, *stored.member_records),
+                   "the records of the members");
   stored.last_commit_torn = doubted_end().has_value();
   stored.damaged_commit = damaged_commit();
   if (decay_ && decay_->part == Decay::Part::kLastCommit) {
@@ -418,6 +422,9 @@ void Disk::store_commit_index(raft::Index index) {
 
 void Disk::store_stable() {
   image_.stable_bytes = codec::encode_stable_state(image_.stable);
+  codec::StableState expected = image_.stable;
+  expected.hard_state.may_be_copy &= expected.notes.kept();  // it is one of the notes
+  check_round_trip(expected, codec::decode_stable_state(image_.stable_bytes), "a hard state");
 }
 
 void Disk::renew_second_copy() {

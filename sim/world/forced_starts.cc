@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/codec/standing_codec.h"
 #include "core/raft/types/successor.h"
+#include "sim/world/round_trip_check.h"
 
 namespace anchor::sim {
 
@@ -45,6 +47,11 @@ void ForcedStarts::ask(Node& node, const std::string& address) {
   if (asked == state_.nodes.end() || !state_.network.connected(node.number, asked->number)) return;
   const std::optional<Standing> standing = standing_of(*asked);
   if (!standing) return;
+  // A successor has no valid list of members here.
+  if (asked->disk) {
+    check_round_trip(*standing, codec::decode_standing(codec::encode_standing(*standing)),
+                     "a server's standing");
+  }
   node.forcing->heard.emplace(address, *standing);
   const auto objection = node.forcing->decision.take(address, *standing);
   if (!objection) return;

@@ -2,12 +2,23 @@
 
 #include <algorithm>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
+#include "sim/world/round_trip_check.h"
 #include "sim/world/violation.h"
 
 namespace anchor::sim {
+namespace {
+
+auto fields_of(const repair::Answer& answer) {
+  return std::tuple(answer.refusal, answer.members ? *answer.members : raft::Configuration(),
+                    answer.leads, answer.acknowledged, answer.entries, answer.snapshot,
+                    answer.saves_snapshot, answer.chunk, answer.tail);
+}
+
+}  // namespace
 
 void Repairs::scrub_later(Node& node) {
   state_.in_process(node, state_.choices.between(0s, 2s, Stream::kRepair, node.number),
@@ -58,12 +69,14 @@ Duration Repairs::delay(const Node& node) {
 }
 
 void Repairs::ask(Node& node, const repair::Repair::Call& call) {
+  check_round_trip(call.question, repair::decode_question(repair::encode_question(call.question)),
+                   "a question of a repair");
   const auto asked = std::ranges::find(state_.nodes, call.address, &Node::address);
   const bool lost = state_.calms == 0 && state_.choices.chance(state_.setup.background.loss_ppm,
                                                                Stream::kRepair, node.number);
   Result<repair::Answer> reply = failure("no answer from " + call.address);
   if (asked != state_.nodes.end() && !lost && state_.network.connected(node.number, asked->number))
-    reply = answer(*asked, repair::decode_question(repair::encode_question(call.question)).value());
+    reply = answer(*asked, call.question);
   state_.tell(&Witness::asked_for_repair, node, asked != state_.nodes.end() ? &*asked : nullptr,
               call.question, reply ? &*reply : nullptr);
   state_.in_process(node, delay(node), [this, &node, reply] {
@@ -85,7 +98,9 @@ Result<repair::Answer> Repairs::answer(Node& asked, const repair::Question& ques
     state_.give(asked, PeerDamaged{question.from.id, !question.tail});
   if (asked.up() && repair::must_save(asked.replica->raft(), question, reply))
     state_.give(asked, SnapshotAsked{});
-  return repair::decode_answer(repair::encode_answer(reply));
+  Result<repair::Answer> decoded = repair::decode_answer(repair::encode_answer(reply));
+  check_round_trip(fields_of(reply), decoded.transform(fields_of), "an answer to a repair");
+  return decoded;
 }
 
 void Repairs::finish(Node& node) {

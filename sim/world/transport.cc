@@ -4,9 +4,11 @@
 #include <cstring>
 #include <utility>
 
+#include "core/base/random.h"
 #include "core/codec/message_codec.h"
 #include "core/raft/inspect/peer_checks.h"
 #include "core/raft/types/overtaking.h"
+#include "sim/world/round_trip_check.h"
 #include "sim/world/unnamed_members.h"
 #include "sim/world/violation.h"
 
@@ -22,6 +24,9 @@ void Transport::send(Node& node, const std::vector<raft::Message>& messages) {
     std::uint64_t header = 0;
     std::memcpy(&header, frame.data(), sizeof header);
     state_.timeline.note(header);
+    // A sample suffices, and the header has the checksum.
+    if (mix64(header) % 8 == 0)
+      check_round_trip(message, codec::decode_message(kClusterId, frame), "a message");
     if (!is_unnamed(message.to.id)) post(node, route(node, message.to), message, frame);
   }
 }
