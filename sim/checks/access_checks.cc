@@ -61,6 +61,14 @@ bool asks_for(const RequestBody& body, const raft::ServerId& id) {
   return change != nullptr && change->id == id;
 }
 
+// A server that takes the place of an unnamed member keeps what was asked for that member.
+bool is_added_as_asked(const RequestBody& body, const raft::Member& member) {
+  const auto* add = std::get_if<raft::AddServer>(std::get_if<raft::AdminRequest>(&body));
+  return add != nullptr && add->id == member.id && add->address == member.address &&
+         add->http_address == member.http_address && add->join_token == member.join_token &&
+         (add->number != member.number || add->learner != member.awaits_promotion);
+}
+
 }  // namespace
 
 AccessChecks::AccessChecks(const ClusterChecker& checker, kv::Store store)
@@ -175,7 +183,12 @@ void AccessChecks::check_member_change(raft::Index index, const raft::Configurat
   };
   if (members_->joint()) return;
   for (const raft::Member& member : to.members) {
-    if (members_->find(member.id) == nullptr) need(asks_for<raft::AddServer>, member.id);
+    const raft::Member* before = members_->find(member.id);
+    if (before == nullptr) need(asks_for<raft::AddServer>, member.id);
+    const auto adds = [&](const auto& each) { return is_added_as_asked(each.second.body, member); };
+    check(before != nullptr ? before->awaits_promotion == member.awaits_promotion
+                            : std::ranges::any_of(requests_, adds),
+          "members-as-asked", member.id.name() + " at index " + std::to_string(index.value()));
   }
   for (const raft::Member& member : members_->members) {
     if (member.is_unnamed() &&

@@ -1,6 +1,7 @@
 #include "sim/checks/cluster_checker.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "core/base/hash.h"
@@ -116,6 +117,7 @@ void ClusterChecker::restore(raft::LogPosition position, const raft::SharedConfi
     known_.push_back({{position.term, index}});
   }
   configurations_[{position.index, position.term}] = members;
+  restored_ = position.index;
   model_ = std::move(model);
   for (const auto& [id, lease] : model_.leases()) leases_.granted(id, lease.ttl, now_);
 }
@@ -136,6 +138,15 @@ void ClusterChecker::check_voter(std::size_t node) const {
   const raft::Index index = nodes_[node].given_up;
   check(index == raft::Index() || disks_[node]->holds({index, committed_at(index).term}),
         "votes-without-its-log", does(node, "votes, but has lost the committed", index, ""));
+}
+
+// Checks a node that has given up its log, at the moment from which it may vote again. An election
+// that needs its vote before its log is right would be too rare to show an error.
+void ClusterChecker::check_repaired_voter(std::size_t node, raft::Index end) const {
+  check_voter(node);
+  check(end == raft::Index() ||
+            (end <= commit_index() && disks_[node]->holds({end, committed_at(end).term})),
+        "votes-without-its-log", does(node, "may vote again without the committed", end, ""));
 }
 
 void ClusterChecker::booted(std::size_t node, const Replica& replica) {
@@ -168,6 +179,10 @@ void ClusterChecker::stepped(std::size_t node, const Replica& replica, const raf
   check_commits(node, raft);
   check_applied(node, replica);
   check_digest(node, replica, damaged);
+  for (const raft::Event& event : output.events) {
+    if (const auto* known = std::get_if<raft::LogEndKnown>(&event))
+      check_repaired_voter(node, known->index);
+  }
 }
 
 // Checks that entries that are known to be committed are applied without a leader: in this step, or
@@ -230,6 +245,24 @@ void ClusterChecker::follow_log(std::size_t node, const raft::Raft& raft) {
             does(node, "has the same term at", index,
                  " as another log, but other entries up to there"));
     }
+  }
+  check_members(node, log);
+}
+
+// Checks that the node uses the newest configuration of its log, as its leader has appended it. The
+// node may have it from a message, a record or a snapshot.
+void ClusterChecker::check_members(std::size_t node, const raft::Log& log) {
+  for (const auto& [position, original] : configurations_ | std::views::reverse) {
+    const auto [index, term] = position;
+    if (index < log.base().index ? committed_at(index).term != term : !log.contains({index, term}))
+      continue;
+    // No leader has appended the first configuration, to which a takeover adds what etcd knew.
+    const bool is_known =
+        std::exchange(nodes_[node].members, log.configuration()) == log.configuration() ||
+        index == std::max(restored_, raft::Index(1));
+    return check(
+        log.configuration_index() == index && (is_known || *log.configuration() == *original),
+        "members-match-log", does(node, "does not use the members of", index, ""));
   }
 }
 
@@ -366,6 +399,15 @@ raft::Index ClusterChecker::configuration_index() const {
     if (index <= commit_index() && committed_at(index).term == term) newest = index;
   }
   return newest;
+}
+
+const raft::Configuration* ClusterChecker::configuration_before(raft::Index index) const {
+  for (const auto& [position, configuration] : configurations_ | std::views::reverse) {
+    if (position.first < index && position.first <= commit_index() &&
+        committed_at(position.first).term == position.second)
+      return configuration.get();
+  }
+  return nullptr;
 }
 
 bool ClusterChecker::durable_on_quorum(const raft::Configuration& configuration,

@@ -82,6 +82,8 @@ class ClusterChecker {
   std::vector<const raft::Configuration*> configurations() const;
   // Returns the index of the first of them; zero if none is committed.
   raft::Index configuration_index() const;
+  // Returns the newest committed configuration before this index; null if there is none.
+  const raft::Configuration* configuration_before(raft::Index index) const;
 
   LeaseChecks& leases() { return leases_; }
   const LeaseChecks& leases() const { return leases_; }
@@ -111,6 +113,8 @@ class ClusterChecker {
     raft::Term leads{};
     // The last committed entry of the logs that the node has given up.
     raft::Index given_up{};
+    // The last configuration of the node that was compared with the leader's original.
+    raft::SharedConfiguration members{};
   };
   struct TermChain {
     raft::Term term;
@@ -134,6 +138,7 @@ class ClusterChecker {
 
   void follow_base(std::size_t node, const raft::Log& log);
   void follow_log(std::size_t node, const raft::Raft& raft);
+  void check_members(std::size_t node, const raft::Log& log);
   void check_durable(std::size_t node, const raft::Log& log) const;
   void check_acknowledged(std::size_t node, const raft::Raft& raft) const;
   void check_leadership(std::size_t node, const raft::Raft& raft);
@@ -149,6 +154,7 @@ class ClusterChecker {
     });
   }
   void check_voter(std::size_t node) const;
+  void check_repaired_voter(std::size_t node, raft::Index end) const;
   bool durable_on_quorum(const raft::Configuration& configuration, const raft::Entry& entry) const;
   void check_change(std::size_t node, const raft::Raft& raft, const raft::Entry& entry) const;
   void check_promotions(const raft::Configuration& from, const raft::Configuration& to,
@@ -169,6 +175,7 @@ class ClusterChecker {
   std::map<std::uint64_t, Command> commands_;
   // All configurations that were ever in a log, by index and term.
   std::map<std::pair<raft::Index, raft::Term>, raft::SharedConfiguration> configurations_;
+  raft::Index restored_;  // the index of the snapshot with which the log begins
   Model model_;
   SessionChecks sessions_;
   LeaseChecks leases_;

@@ -40,6 +40,23 @@ bool is_short_everywhere(const Node& node) {
                              [](const auto& each) { return each.second.health.short_of_disk; });
 }
 
+bool has_effect_of(const raft::AdminRequest& request, const raft::Configuration& members) {
+  if (const auto* add = std::get_if<raft::AddServer>(&request)) {
+    const raft::Member* member = members.find(add->id);
+    return member != nullptr && member->address == add->address &&
+           (add->join_token == 0 || member->join_token == add->join_token);
+  }
+  if (const auto* move = std::get_if<raft::MoveServer>(&request)) {
+    const raft::Member* member = members.find(move->member.id);
+    return members.has(move->member) && member->http_address == move->http_address &&
+           (move->keeps_address || member->address == move->address);
+  }
+  if (const auto* removal = std::get_if<raft::RemoveServer>(&request))
+    return members.find(removal->id) == nullptr;
+  const auto* promotion = std::get_if<raft::PromoteServer>(&request);
+  return promotion != nullptr && members.is_voter(promotion->id);
+}
+
 }  // namespace
 
 void RequestChecks::stepping(const Node& node, const std::vector<Input>& /*inputs*/) {
@@ -193,9 +210,12 @@ void RequestChecks::check_change(const raft::AdminRequest& request,
   }
   const auto* changed = std::get_if<raft::ConfigurationChanged>(&answer);
   if (changed == nullptr) return;
-  const auto* removal = std::get_if<raft::RemoveServer>(&request);
-  check(changed->index <= checker_.commit_index() && !changed->configuration->joint() &&
-            (removal == nullptr || changed->configuration->find(removal->id) == nullptr),
+  // A request that changes nothing waits for the end of a joint configuration, which may remove its
+  // member.
+  const raft::Configuration* before = checker_.configuration_before(changed->index);
+  const bool is_done = has_effect_of(request, *changed->configuration) ||
+                       (before != nullptr && before->joint() && has_effect_of(request, *before));
+  check(changed->index <= checker_.commit_index() && !changed->configuration->joint() && is_done,
         "change-told-as-it-is",
         "a change of the members is said to be done at index " +
             std::to_string(changed->index.value()));

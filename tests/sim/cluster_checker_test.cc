@@ -259,9 +259,23 @@ TEST(ClusterChecker, FindsReplicasWhoseStatesDiffer) {
   // Node 2 has applied the same entries, but its store is empty.
   raft::Recovered forgetful = recovered(2, {});
   forgetful.base = {raft::Index(2), raft::Term(2)};
+  forgetful.base_configuration_index = raft::Index(1);
   forgetful.snapshots = {{.position = forgetful.base}};
   forgetful.base_configuration = std::make_shared<const raft::Configuration>(configuration_of(3));
   EXPECT_EQ(violated_by([&] { stage.checker().stepped(1, Replica({}, forgetful), {}); }), "digest");
+}
+
+TEST(ClusterChecker, FindsConfigurationThatDiffersBetweenLogs) {
+  const auto log_with = [](const char* address) {
+    raft::Configuration members = configuration_of(3);
+    members.members.front().address = address;
+    return with(founded(), 2, std::make_shared<const raft::Configuration>(members));
+  };
+  Stage stage;
+  stage.commit(founded());
+  stage.step(2, follower(2, log_with("n1:1")));
+  EXPECT_EQ(violated_by([&] { stage.step(1, follower(2, log_with("n1:2"))); }),
+            "members-match-log");
 }
 
 // --- Commands -----------------------------------------------------------------------------------
