@@ -7,6 +7,7 @@
 #include "core/kv/commands/command.h"
 #include "core/raft/waits.h"
 #include "sim/checks/clock_checks.h"
+#include "sim/checks/first_start_checks.h"
 #include "sim/checks/vote_checks.h"
 #include "sim/world/first_disks.h"
 #include "sim/world/violation.h"
@@ -256,6 +257,7 @@ void AllChecks::stepped(const Node& node, const std::vector<Input>& inputs, cons
   check_clocks(world_.nodes(), node, output, checker_, setup_, world_.now());
   excuses_.note(Excuses::kAfterClockJump, setup_.clock_jumps);
   check_refusals(node, inputs, output, excuses_);
+  check_first_starts(world_.nodes(), checker_, output);
   if (verdicts_) verdicts_->stepped(node, inputs, output);
   check(!world_.clone_runs() || node.replica->raft().leader().has_value(), "clone-has-no-effect",
         [&] { return node.id.name() + " has lost its leader"; });
