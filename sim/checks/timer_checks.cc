@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "core/base/text.h"
+#include "core/raft/waits.h"
 #include "sim/world/violation.h"
 
 namespace anchor::sim {
@@ -14,6 +15,8 @@ namespace {
 // As the manual states them.
 constexpr Duration kPromisedTimeout = 5s;
 constexpr Duration kWhileVoterIsDown = 200ms;
+constexpr Duration kLongestVoteWait = 20s;
+constexpr std::uint64_t kPromisedDoublings = 3;
 
 Duration bounded(const raft::State& state, Duration timeout) {
   return std::max(state.options.election_timeout, std::min(timeout, kPromisedTimeout));
@@ -40,6 +43,11 @@ bool is_answer_to_leader(const raft::MessageBody& body) {
 
 }  // namespace
 
+void TimerChecks::booted(const Node& node, const codec::StableState& /*stored*/) {
+  const raft::Term term = node.replica->raft().term();
+  if (!node.is_copy) timers_[node.number] = {.elections = {.led = term, .term = term}};
+}
+
 void TimerChecks::stepping(const Node& node, const std::vector<Input>& /*inputs*/) {
   timeout_before_ = node.replica->raft().state().timeout;
 }
@@ -53,6 +61,7 @@ void TimerChecks::stepped(const Node& node, const std::vector<Input>& inputs,
       [&] { return node.id.name() + " has a timeout of " + duration_text(raft.state().timeout); });
   hear_leader(node, inputs, output);
   check_campaign(node, output);
+  check_candidate(node, inputs, output);
   std::optional<Leading>& leading = timers_[node.number].leading;
   if (leading && leading->term != raft.term()) leading.reset();
   if (!leading && raft.is_leader())
@@ -60,6 +69,7 @@ void TimerChecks::stepped(const Node& node, const std::vector<Input>& inputs,
   if (!leading) return;
   hear_followers(node, inputs, *leading);
   if (has_event<raft::ConfigurationAppended>(output)) leading->members_changed = raft.state().now;
+  check_snapshot_rate(node, output, *leading);
   if (raft.is_leader()) return check_heartbeats(node, output, *leading);
   check_stepping_down(node, *leading);
   leading.reset();
@@ -118,6 +128,34 @@ void TimerChecks::check_campaign(const Node& node, const Output& output) const {
   }
 }
 
+// A candidate's timeout doubles with each term that has had no leader.
+void TimerChecks::check_candidate(const Node& node, const std::vector<Input>& inputs,
+                                  const Output& output) {
+  const raft::State& state = node.replica->raft().state();
+  Elections& elections = timers_[node.number].elections;
+  if (std::exchange(elections.term, state.term()) != state.term()) ++elections.entered;
+  if (has_event<raft::FollowsLeader>(output) || has_event<raft::BecameLeader>(output))
+    elections.entered = 0;
+  if (node.replica->raft().leader()) elections.led = state.term();
+  const auto* candidate = std::get_if<raft::Candidate>(&node.replica->raft().role());
+  if (candidate == nullptr || candidate->pre_vote || !candidate->election_deadline ||
+      std::exchange(elections.checked, state.term()) == state.term())
+    return;
+  // Another input may have changed the measurements since the timer was set.
+  if (inputs.size() > 1) return;
+  const auto timeout_after = [&](std::uint64_t terms) {
+    const std::uint64_t doublings = std::clamp<std::uint64_t>(terms, 1, kPromisedDoublings + 1) - 1;
+    return std::max(state.timeout, state.options.election_timeout * (1 << doublings));
+  };
+  const Duration wait = *candidate->election_deadline - state.now;
+  const Duration for_votes = std::min(raft::wait_for_votes(state), kLongestVoteWait);
+  const Duration longest = 2 * timeout_after(state.term().value() - elections.led.value());
+  check_timely(wait >= timeout_after(elections.entered) + for_votes &&
+                   wait <= std::max(longest + for_votes, state.promise.until - state.now),
+               "campaigns-in-time",
+               [&] { return node.id.name() + " gives its election " + duration_text(wait); });
+}
+
 // --- Leaders ------------------------------------------------------------------------------------
 
 void TimerChecks::hear_followers(const Node& node, const std::vector<Input>& inputs,
@@ -134,6 +172,19 @@ void TimerChecks::hear_followers(const Node& node, const std::vector<Input>& inp
       continue;
     answers.boot = message.from_boot;
     answers.counted = state.now;
+  }
+}
+
+// A part of one byte only asks for the follower's progress.
+void TimerChecks::check_snapshot_rate(const Node& node, const Output& output, Leading& leading) {
+  const raft::State& state = node.replica->raft().state();
+  for (const raft::SnapshotChunk& chunk : output.snapshot_chunks) {
+    if (chunk.max_bytes <= 1) continue;
+    check_timely(leading.snapshots_paid <= state.now, "snapshots-keep-to-rate",
+                 [&] { return node.id.name() + " sends a part of a snapshot too early"; });
+    const std::uint64_t micros =
+        chunk.max_bytes * 1'000'000 / state.options.snapshot_bytes_per_second;
+    leading.snapshots_paid = state.now + std::chrono::microseconds(micros);
   }
 }
 
