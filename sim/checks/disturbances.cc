@@ -88,6 +88,7 @@ void Disturbances::performing(const Action& given, RequestId /*first*/) {
   // The messages that these lose are noted.
   if (std::holds_alternative<Cut>(action) || std::holds_alternative<Heal>(action)) return;
   if (const auto* calm = std::get_if<Calm>(&action)) {
+    is_calm_ = true;
     for (std::size_t one = 0; one < servers_.size(); ++one) {
       for (std::size_t other = 0; other < one; ++other) {
         if (calm->servers.has(one) && calm->servers.has(other)) link(one, other) = world_.now();
@@ -157,8 +158,8 @@ bool Disturbances::is_sound(const Node& node) const {
                          node.sync || node.room != Room::kAmple || node.damaged ||
                          node.memory.room() != MemoryRoom::kAmple || node.needs_repair() ||
                          state.writes.busy_since(state.now - 4 * write_most_ - 1ms);
-  // One command may take any number of slices.
-  const bool crawls = background_.slice_most != Duration() &&
+  // One command may take any number of slices. After a Calm, they take no time.
+  const bool crawls = !is_calm_ && background_.slice_most != Duration() &&
                       node.replica_options.work_per_step < Setup().work_per_step;
   const bool holds_writes = raft.paused() || raft::room_of_log(state) != raft::LogRoom::kAmple ||
                             replica.store().settings().feature_level < kv::kLowestLevel;

@@ -55,6 +55,7 @@ class Disturbances final : public Witness {
   const Duration write_most_;
   std::vector<Record> servers_;
   std::vector<Instant> links_;  // the end of the last disturbance, in either direction
+  bool is_calm_ = false;
 };
 
 }  // namespace anchor::sim

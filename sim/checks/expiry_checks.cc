@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "core/base/text.h"
+#include "core/raft/blockage.h"
 #include "core/replica/deadlines.h"
 #include "sim/world/violation.h"
 
@@ -50,6 +51,13 @@ void ExpiryChecks::follow_commits() {
   }
 }
 
+// A step judges the paths by what the leader knew before it.
+void ExpiryChecks::stepping(const Node& node, const std::vector<Input>& /*inputs*/) {
+  const raft::Raft& raft = node.replica->raft();
+  if (raft.is_leader() && raft::forwards_held_up_since(raft.state(), *raft.leading()))
+    held_up_ = world_.now();
+}
+
 void ExpiryChecks::stepped(const Node& node, const std::vector<Input>& inputs,
                            const Output& output) {
   constexpr Duration kBetweenChecks = 50ms;
@@ -93,6 +101,7 @@ bool ExpiryChecks::is_overdue(Renewal& renewal, Duration ttl, const Node& leader
                               Instant quiet) const {
   // After a path has dropped large messages.
   constexpr Duration kAfterBlockage = 2s;
+  constexpr Duration kLongestDelay = 15s;
   if (!renewal.is_served) renewal.arrived = std::max(renewal.arrived, quiet);
   renewal.is_served |= world_.now() >= renewal.arrived + patience_;
   // Requests from before an election wait for the new leader.
@@ -102,7 +111,10 @@ bool ExpiryChecks::is_overdue(Renewal& renewal, Duration ttl, const Node& leader
   const Duration grace = std::max(8 * state.timeout, kAfterBlockage);
   const Instant due = std::max(renewal.arrived + patience_ + disturbances_.at_most(life),
                                quiet + disturbances_.at_most(grace));
-  return world_.now() > due + patience_;
+  // The blocked path may be that of a server which no quorum needs.
+  const Instant delayed = std::clamp(held_up_ + disturbances_.at_most(kAfterBlockage), due,
+                                     due + disturbances_.at_most(kLongestDelay));
+  return world_.now() > delayed + patience_;
 }
 
 }  // namespace anchor::sim

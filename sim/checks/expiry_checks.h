@@ -21,6 +21,7 @@ class ExpiryChecks final : public Witness {
   void answered(const Node& node, RequestId id, const Outcome* /*outcome*/) override {
     lock_requests_[node.number].erase(id);
   }
+  void stepping(const Node& node, const std::vector<Input>& inputs) override;
   void stepped(const Node& node, const std::vector<Input>& inputs, const Output& output) override;
 
  private:
@@ -45,7 +46,8 @@ class ExpiryChecks final : public Witness {
   // By node. A server renews the leases of its waiters by itself.
   std::array<std::set<RequestId>, kMostServers> lock_requests_;
   raft::Index followed_;
-  Instant restarted_{};  // all TTLs, by a leader
+  Instant restarted_{};               // all TTLs, by a leader
+  Instant held_up_ = Instant::min();  // when a leader has last taken a path for blocked
   Instant checked_{};
   Duration patience_{};  // during a check
 };

@@ -19,6 +19,13 @@ auto although_undisturbed(const Node& node, const char* what) {
   };
 }
 
+// Returns an upper bound for the room that the request takes in a queue or in the log.
+std::uint64_t bytes_of(const ClientRequest& request) {
+  constexpr std::uint64_t kOverhead = 256;
+  const auto* command = std::get_if<kv::Command>(&request.body);
+  return kOverhead + (command != nullptr ? kv::encode_command(*command).size() : 0);
+}
+
 }  // namespace
 
 // --- Requests -----------------------------------------------------------------------------------
@@ -35,10 +42,16 @@ void ServiceChecks::performing(const Action& action, RequestId /*first*/) {
 
 bool ServiceChecks::may_meet_limit(const Node& node) const {
   const Setup& setup = world_.setup();
-  const Setup usual;
-  return setup.waiting_bytes < usual.waiting_bytes || setup.unapplied_work < usual.unapplied_work ||
-         setup.raft.uncommitted_bytes < usual.raft.uncommitted_bytes ||
+  return setup.unapplied_work < Setup().unapplied_work ||
          4 * node.requests.size() > setup.waiting_requests;
+}
+
+void ServiceChecks::note_crowding(const Node& node) {
+  const Setup& setup = world_.setup();
+  const raft::Leader* leader = node.replica->raft().leading();
+  const std::uint64_t bytes = open_bytes_ + (leader != nullptr ? leader->uncommitted_bytes : 0);
+  if (2 * bytes > std::min<std::uint64_t>(setup.waiting_bytes, setup.raft.uncommitted_bytes))
+    crowded_ = world_.now();
 }
 
 void ServiceChecks::requested(const Node& node, const ClientRequest& request) {
@@ -48,10 +61,13 @@ void ServiceChecks::requested(const Node& node, const ClientRequest& request) {
   const auto* lock = std::get_if<AcquireLock>(&request.body);
   Open open{.asked = now,
             .behind = duties.requests.empty() ? now : duties.requests.begin()->second.asked};
+  open_bytes_ += open.bytes = bytes_of(request);
+  note_crowding(node);
   const Duration wait = lock != nullptr ? lock->wait : 0s;
   const Duration patience = disturbances_.patience();
   // A clock may be fast, and a queued write gives up early.
-  if (!may_meet_limit(node) && 2 * patience <= request.deadline - node.clock.at(now) - wait)
+  if (crowded_ < now && !may_meet_limit(node) &&
+      2 * patience <= request.deadline - node.clock.at(now) - wait)
     open.due = now + disturbances_.at_most(wait) + (lock != nullptr ? 2 : 1) * patience;
   excuses_.note(Excuses::kNoTimeForAnswer, !open.due);
   auto& all = lock != nullptr ? duties.locks : duties.requests;
@@ -63,10 +79,12 @@ void ServiceChecks::answered(const Node& node, RequestId id, const Outcome* outc
   Duties& duties = servers_[node.number];
   auto entry = duties.requests.extract(id);
   if (!entry) entry = duties.locks.extract(id);
-  if (!entry || outcome == nullptr) return;
+  if (!entry) return;
   const Open& open = entry.mapped();
+  open_bytes_ -= open.bytes;
+  if (outcome == nullptr) return;
   const bool failed = excuses_.note(Excuses::kFailedWhenDisturbed, has_no_result(*outcome));
-  if (!failed || !open.due) return;
+  if (!failed || !open.due || crowded_ >= open.behind) return;
   check_timely(disturbances_.quiet_since(node).value_or(Instant::max()) > open.behind,
                "undisturbed-is-served", although_undisturbed(node, "lets a request fail"));
 }
@@ -75,8 +93,9 @@ void ServiceChecks::check_requests(const Node& node, Instant quiet) {
   Duties& duties = servers_[node.number];
   for (const auto* all : {&duties.requests, &duties.locks}) {
     for (const auto& [id, open] : *all) {
-      check_timely(!open.due || quiet > open.behind || world_.now() <= *open.due,
-                   "undisturbed-is-served", although_undisturbed(node, "lets a request wait"));
+      check_timely(
+          !open.due || quiet > open.behind || crowded_ >= open.behind || world_.now() <= *open.due,
+          "undisturbed-is-served", although_undisturbed(node, "lets a request wait"));
     }
   }
 }
@@ -86,6 +105,7 @@ void ServiceChecks::check_requests(const Node& node, Instant quiet) {
 void ServiceChecks::stepped(const Node& node, const std::vector<Input>& inputs,
                             const Output& /*output*/) {
   if (node.is_copy) return;
+  note_crowding(node);
   Duties& duties = servers_[node.number];
   const auto asks_for_purge = [](const Input& input) {
     return std::holds_alternative<PurgeAsked>(input);

@@ -34,6 +34,7 @@ class ServiceChecks final : public Witness {
     Instant behind;
     // Nullopt if no answer is demanded: a limit may refuse the request, or its time is too short.
     std::optional<Instant> due{};
+    std::uint64_t bytes = 0;
   };
   struct Purged {
     Instant asked;
@@ -50,6 +51,7 @@ class ServiceChecks final : public Witness {
   };
 
   bool may_meet_limit(const Node& node) const;
+  void note_crowding(const Node& node);
   void check_requests(const Node& node, Instant quiet);
   void check_keeps_up(const Node& node, Instant quiet) const;
   void check_timeout(const Node& node, Instant quiet) const;
@@ -62,6 +64,9 @@ class ServiceChecks final : public Witness {
   const Disturbances& disturbances_;
   Excuses& excuses_;
   std::array<Duties, kMostServers> servers_;
+  // The size of all open requests, and when they have last come near a limit for bytes.
+  std::uint64_t open_bytes_ = 0;
+  Instant crowded_ = Instant::min();
   Duration patience_{};  // during the periodic checks
 };
 
