@@ -34,6 +34,20 @@ void AimedFaults::stepped(const Node& node, const std::vector<Input>& /*inputs*/
   const bool matters =
       truncates || begins_receiving || saves || std::ranges::any_of(output.events, is_a_moment);
   if (matters && draw(100) < mix_.aimed_percent) aim_at(node.number);
+  // A leader that commits nothing in its term never tells its followers how far they must get.
+  if (mix_.faults.strandings.every != Duration{} && has_event<raft::BecameLeader>(output) &&
+      draw(3) == 0)
+    driver_.after(0us, [this, leader = node.number] { injector_.strand_leader({leader}); });
+  // Otherwise a dead end would meet no message of the next leader but the one that replaces it.
+  const raft::Raft& raft = node.replica->raft();
+  if (has_event<raft::FollowsLeader>(output) && raft.log().last().term < raft.term() &&
+      raft.log().last().index > driver_.checker().commit_index() && draw(2) == 0) {
+    const Intercept loss{.kind = MessageKind::kAppend,
+                         .to = Servers::of(node.number),
+                         .count = 1 + draw(3),
+                         .lasts = mix_.raft.election_timeout};
+    driver_.after(0us, [this, loss] { driver_.perform(loss); });
+  }
 }
 
 void AimedFaults::aim_at(std::size_t server) {
@@ -49,7 +63,7 @@ void AimedFaults::strike(Server server) {
   const Duration timeout = mix_.raft.election_timeout;
   const Duration lasts = std::chrono::floor<std::chrono::milliseconds>(up_to(3 * timeout));
   const Servers it = Servers::of(server.number);
-  switch (draw(8)) {
+  switch (draw(9)) {
     case 0:
     case 1:
       driver_.perform(Crash{.server = server,
@@ -78,6 +92,8 @@ void AimedFaults::strike(Server server) {
       driver_.perform(late);
       return driver_.after(up_to(lasts), [this] { operator_.act_now(); });
     }
+    case 6:
+      return injector_.strand_leader(server);
     default:
       return operator_.act_now();
   }

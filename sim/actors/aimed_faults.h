@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "sim/actors/driver.h"
+#include "sim/actors/fault_injector.h"
 #include "sim/actors/operator.h"
 #include "sim/actors/profile.h"
 
@@ -15,8 +16,13 @@ namespace anchor::sim {
 class AimedFaults final : private Witness {
  public:
   // All must outlive the world's last event, and so must this object.
-  AimedFaults(const Mix& mix, Driver& driver, Operator& the_operator, Choices& choices)
-      : mix_(mix), driver_(driver), operator_(the_operator), choices_(choices) {}
+  AimedFaults(const Mix& mix, Driver& driver, FaultInjector& injector, Operator& the_operator,
+              Choices& choices)
+      : mix_(mix),
+        driver_(driver),
+        injector_(injector),
+        operator_(the_operator),
+        choices_(choices) {}
 
   void start();
   void stop() { stopped_ = true; }
@@ -31,6 +37,7 @@ class AimedFaults final : private Witness {
 
   const Mix& mix_;
   Driver& driver_;
+  FaultInjector& injector_;
   Operator& operator_;
   Choices& choices_;
   bool stopped_ = false;

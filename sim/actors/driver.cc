@@ -12,6 +12,7 @@ Driver::Driver(const Setup& setup) : world_(setup) {
   world_.add_witness(service_checks_);
   world_.add_witness(disturbances_);
   world_.add_witness(request_checks_);
+  world_.add_witness(placement_checks_);
   world_.add_witness(timer_checks_);
   world_.add_witness(checks_);
   world_.add_witness(repair_checks_);

@@ -11,6 +11,7 @@
 #include "sim/checks/expiry_checks.h"
 #include "sim/checks/force_checks.h"
 #include "sim/checks/neighbour_checks.h"
+#include "sim/checks/placement_checks.h"
 #include "sim/checks/renewal_checks.h"
 #include "sim/checks/repair_checks.h"
 #include "sim/checks/request_checks.h"
@@ -86,6 +87,7 @@ class Driver final : private Witness {
   Disturbances disturbances_{world_, checks_.checker()};
   ServiceChecks service_checks_{world_, checks_.checker(), disturbances_, checks_.excuses()};
   ExpiryChecks expiry_checks_{world_, checks_.checker(), disturbances_};
+  PlacementChecks placement_checks_{world_};
   SteadyChecks steady_checks_{world_};
   BlockageChecks blockage_checks_{world_};
   Instant limit_ = Instant::max();

@@ -1,13 +1,30 @@
 #include "sim/actors/fault_injector.h"
 
 #include <algorithm>
+#include <ranges>
 #include <string>
 #include <utility>
 
 namespace anchor::sim {
+namespace {
+
+// Returns a request that removes the node, or adds it if it is no member.
+Request change_of(const raft::Configuration& members, const Node& node) {
+  const raft::AddServer add{.id = node.id,
+                            .address = first_address_of(node.id),
+                            .http_address = http_address_of(node.id),
+                            .join_token = 1};
+  return {.body = members.find(node.id) != nullptr ? raft::AdminRequest(raft::RemoveServer{node.id})
+                                                   : raft::AdminRequest(add),
+          .caller = Caller::server(),
+          .never_starts = members.find(node.id) == nullptr};
+}
+
+}  // namespace
 
 void FaultInjector::start() {
   repeat(faults_.partitions, [this] { partition(); });
+  repeat(faults_.strandings, [this] { strand_leader({draw(driver_.size())}); });
   repeat(faults_.blockages, [this] {
     // Heartbeats and votes are smaller, and so are some of the entries.
     Cut cut = any_cut(any_node());
@@ -134,13 +151,40 @@ void FaultInjector::partition() {
   heal();
   driver_.perform(any_cut(server));
   driver_.after(up_to(faults_.partitions.longest), heal);
-  if (faults_.crowd == 0) return;
+  if (faults_.crowd != 0) send_crowd(server, faults_.crowd);
+}
+
+void FaultInjector::send_crowd(Server server, std::uint64_t clients) {
   const kv::Put put{
       key_name(draw(mix_.keys)), Bytes::copy_of("crowd" + std::to_string(++crowds_)), {}};
-  driver_.perform(Request{.server = server,
-                          .body = kv::Command(put),
-                          .caller = users_.root(),
-                          .clients = faults_.crowd});
+  driver_.perform(Request{
+      .server = server, .body = kv::Command(put), .caller = users_.root(), .clients = clients});
+}
+
+void FaultInjector::strand_leader(Server with) {
+  const auto leader = driver_.world().leader();
+  if (!leader) return;
+  const raft::Configuration& members = driver_.node(*leader).replica->raft().configuration();
+  if (with.number == *leader) with = {draw(driver_.size())};
+  Servers stranded = Servers::of(*leader);
+  if (raft::is_quorum(members, [&](const raft::ServerId& id) {
+        return number_of(id) != *leader && number_of(id) != with.number;
+      }))
+    stranded.add(with.number);
+  const Duration lasts = 2 * mix_.raft.election_timeout + up_to(2 * mix_.raft.election_timeout);
+  if (driver_.world().network().any_cut()) driver_.perform(Heal{});
+  driver_.perform(Cut{stranded, Servers::of(Servers::kOthers), false, lasts});
+  send_crowd({*leader}, 1 + draw(40));
+  for (const auto& [id, lease] : driver_.model().leases() | std::views::take(3))
+    driver_.perform(Request{.body = kv::LeaseQuery{id, true}, .caller = users_.root()});
+  if (faults_.changes.every != Duration{} && draw(2) == 0)
+    driver_.perform(change_of(members, driver_.node(draw(driver_.size()))));
+  if (faults_.rots.every == Duration{}) return;
+  // The other server gives up its log, and gets the dead end in its place.
+  if (with.number != *leader && stranded.has(with.number) && draw(4) != 0 &&
+      std::ranges::none_of(driver_.world().nodes(), &Node::needs_repair))
+    driver_.perform(Rot{with, {Decay::Part::kDatabase}, false, 1ms});
+  driver_.after(lasts, [this] { rot_contested_entry(); });
 }
 
 // Values are small, so only a very low bandwidth holds messages up.
@@ -241,6 +285,25 @@ void FaultInjector::rot() {
   rot.decay.place = draw(draw(2) == 0 ? 3 : 50);
   if (!rot.running) rot.down = up_to(faults_.rots.longest);
   driver_.perform(rot);
+}
+
+// Damages a committed entry in whose place another server has a dead end.
+void FaultInjector::rot_contested_entry() {
+  const Node& victim = driver_.node(draw(driver_.size()));
+  if (!victim.disk || std::ranges::any_of(driver_.world().nodes(), [](const Node& node) {
+        return node.disk && node.disk->damage();
+      }))
+    return;
+  const DiskImage& image = victim.disk->image();
+  for (const Node& other : driver_.world().nodes()) {
+    if (!other.disk) continue;
+    const raft::Index index = std::min(other.disk->image().last_record(), image.commit_index);
+    const auto theirs = other.disk->image().term_at(index);
+    if (!theirs || theirs == image.term_at(index).value_or(*theirs)) continue;
+    const Decay decay{Decay::Part::kRecord, Decay::Harm::kFlipped, image.last_record() - index};
+    driver_.perform(Rot{{victim.number}, decay, false, 1ms});
+    return;
+  }
 }
 
 void FaultInjector::tear_commit(Server server) {

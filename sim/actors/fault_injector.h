@@ -19,6 +19,9 @@ class FaultInjector {
   void start();
   // Causes one of the mix's kinds of faults, if it has any. Requires: start() was called.
   void act_now();
+  // Cuts the leader off, with this server if they are a minority, and sends it requests that it
+  // cannot complete. Their logs then have a dead end, which a later leader replaces.
+  void strand_leader(Server with);
 
  private:
   void repeat(const Episodes& episodes, std::function<void()> begin);
@@ -29,6 +32,7 @@ class FaultInjector {
   Server any_node();
   Cut any_cut(Server server);
   void partition();
+  void send_crowd(Server server, std::uint64_t clients);
   void slow_link();
   void intercept();
   void repeat_late();
@@ -37,6 +41,7 @@ class FaultInjector {
   void shortage();
   void damage();
   void rot();
+  void rot_contested_entry();
   void tear_commits();
   void give_up_commit(Server server);
   void tear_commit(Server server);

@@ -103,7 +103,9 @@ void Operator::ask(const raft::AdminRequest& request, const Driver::Answer& call
 }
 
 void Operator::send(Request request, const Driver::Answer& callback) {
-  const std::uint64_t first = draw(driver_.size());
+  // A leader that is cut off gets no forwarded requests.
+  const std::size_t any = draw(driver_.size());
+  const std::size_t first = draw(3) == 0 ? driver_.world().leader().value_or(any) : any;
   for (std::size_t offset = 0; offset < driver_.size(); ++offset) {
     request.server = {(first + offset) % driver_.size()};
     if (callback ? driver_.ask(request, callback).has_value() : driver_.perform(request)) return;

@@ -29,6 +29,8 @@ class Operator {
   // meanwhile then finds a leader that it has never heard of. Returns the new server; nullopt if
   // there is no leader or no spare server.
   std::optional<std::size_t> let_newcomer_lead(Instant until);
+  // Tries until `until` to make this server the leader.
+  void hand_over_to(std::size_t number, Instant until);
 
  private:
   // A server that is to be added.
@@ -48,7 +50,6 @@ class Operator {
   raft::AddServer request_of(const Joiner& joiner) const;
   bool is_admitted(const Joiner& joiner, const Outcome* outcome) const;
   void admit(const Joiner& newcomer, Instant until);
-  void hand_over_to(std::size_t number, Instant until);
   const raft::Member& choose_leaving(const raft::Configuration& configuration);
   void remove();
   void remove_during_repairs();
@@ -60,7 +61,7 @@ class Operator {
   // Chooses a caller and sends the request.
   void ask(const raft::AdminRequest& request, const Driver::Answer& callback = nullptr,
            bool never_starts = false);
-  // Sends the request to any node that is up.
+  // Sends the request to any node that is up, and often to a leader.
   void send(Request request, const Driver::Answer& callback);
   std::uint64_t draw(std::uint64_t bound) { return choices_.below(bound, Stream::kOperator); }
   // Returns the members as some node knows them; null if no node is up.

@@ -25,8 +25,9 @@ struct Faults {
   // Number of writes that are sent to a server when a partition begins. A leader that is
   // deposed by the partition then has a long log that no other server shares.
   std::uint64_t crowd = 0;
-  Episodes blockages;  // links drop only large messages
-  Episodes resets;     // a connection and everything in transit on it are lost
+  Episodes strandings;  // FaultInjector::strand_leader()
+  Episodes blockages;   // links drop only large messages
+  Episodes resets;      // a connection and everything in transit on it are lost
   // Single messages are lost, or arrive one or more election timeouts late.
   Episodes intercepts;
   // A forwarded request arrives again after thousands of others.
@@ -93,6 +94,8 @@ struct Mix : Setup, Load {
   std::uint64_t aimed_percent = 0;
   // The run ends early, and checks the recovery only for some seeds.
   bool brief = false;
+  // The run is that of run_placement().
+  bool only_placement = false;
   Faults faults{};
 };
 

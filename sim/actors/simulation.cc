@@ -8,8 +8,10 @@
 #include "sim/actors/etcd_clients.h"
 #include "sim/actors/fault_injector.h"
 #include "sim/actors/greedy_clients.h"
+#include "sim/actors/lull.h"
 #include "sim/actors/memory_run.h"
 #include "sim/actors/operator.h"
+#include "sim/actors/placement_run.h"
 #include "sim/actors/recovery_check.h"
 #include "sim/actors/stale_read_run.h"
 #include "sim/actors/steady_run.h"
@@ -48,19 +50,27 @@ class MixedRun {
                         [this, was = end_] { return end_ != was || events() >= last_event_; });
     driver_.branch_off = nullptr;
     aimed_faults_.stop();
-    if (!checks_recovery()) return;
     operator_.stop();
-    etcd_clients_.stop();
-    // The faults go on while the last changes of the members take effect.
-    if (mix_.faults.changes.every != Duration{}) driver_.run_until(driver_.now() + 12s);
-    Load load = mix_;
-    load.clients = std::min(load.clients, kMostClientsInRecovery);
-    check_recovery(driver_, load);
+    if (checks_recovery()) return recover();
+    if (!is_branch_ || draw(5) == 0) run_lull(driver_, mix_, users_, operator_, choices_);
   }
 
  private:
   std::uint64_t events() const { return driver_.world().timeline().event_count(); }
   std::uint64_t draw(std::uint64_t bound) { return choices_.below(bound, Stream::kAim); }
+
+  void recover() {
+    etcd_clients_.stop();
+    // A heavy load would take many times the events that the run was limited to.
+    const bool is_light = (is_branch_ || events() >= last_event_) && draw(4) != 0;
+    if (is_light) workload_.stop();
+    // The faults go on while the last changes of the members take effect.
+    if (mix_.faults.changes.every != Duration{}) driver_.run_until(driver_.now() + 12s);
+    Load load = mix_;
+    load.clients = std::min(load.clients, kMostClientsInRecovery);
+    if (is_light) load.think_most = std::max<Duration>(load.think_most, 200ms);
+    check_recovery(driver_, load);
+  }
 
   // The check takes much longer than a short run.
   bool checks_recovery() {
@@ -106,7 +116,7 @@ class MixedRun {
   FaultInjector injector_{mix_, driver_, users_, choices_};
   Operator operator_{mix_, driver_, users_, choices_};
   CompressionOperator compression_operator_{mix_, driver_, users_, choices_};
-  AimedFaults aimed_faults_{mix_, driver_, operator_, choices_};
+  AimedFaults aimed_faults_{mix_, driver_, injector_, operator_, choices_};
   // The faults end with whichever comes first.
   Instant end_;
   std::uint64_t last_event_ = 0;
@@ -185,6 +195,8 @@ SimulationResult simulate(const SimulationOptions& options, const Observe& obser
   mix.nodes = options.nodes.value_or(mix.nodes);
   mix.taken_over &= mix.nodes <= 7;
   if (mix.nodes > 1 && !mix.taken_over) mix.restored_keys = 0;
+  if (mix.only_placement)
+    return run_world(mix, observe, [&](Driver& driver) { run_placement(driver, choices); });
   if (mix.steady)
     return run_world(mix, observe, [&](Driver& driver) { run_steadily(driver, choices); });
   if (mix.memory_bytes > 0)

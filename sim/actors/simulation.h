@@ -21,7 +21,8 @@ struct SimulationOptions {
   Duration time = 60s;
   const Profile* profile = nullptr;
   // The faults also end after this many events. A run that is cut short in this way checks the
-  // recovery only for some seeds. Runs of the profiles steady, memory and skew-harm are not cut.
+  // recovery only for some seeds, and otherwise ends with a lull. Runs of the profiles steady,
+  // placement, memory and skew-harm are not cut.
   std::optional<std::uint64_t> events{};
 };
 

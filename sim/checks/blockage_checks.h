@@ -9,9 +9,9 @@
 
 namespace anchor::sim {
 
-// Checks that a leader is replaced if all its paths drop large messages in either direction, while
-// the other servers reach each other. The check needs Setup::steady, and that such a cut is the
-// first and only fault.
+// Checks a leader whose paths drop large messages in either direction, while the other servers
+// reach each other. It is replaced if another voter reaches more, and stays otherwise. The check
+// needs Setup::steady, and that such a cut is the only fault, apart from servers that stay down.
 class BlockageChecks final : public Witness {
  public:
   // `world` must outlive this object.
@@ -25,11 +25,17 @@ class BlockageChecks final : public Witness {
   struct Blocked {
     std::size_t leader = 0;
     raft::Term term;
+    Servers cut_off{};  // the other side of the cut
     // The servers to or from which a message was lost, and when the last of them joined this set.
     Servers peers{};
     Instant since{};
+    Instant last_loss{};
   };
-  bool affects_all(const Blocked& blocked) const;
+
+  // Returns the number of the leader's followers that run and are not among these servers.
+  std::size_t followers_except(Servers servers) const;
+  // Returns how long the leader may stay; nullopt if there is no limit.
+  std::optional<Duration> time_to_yield() const;
 
   const World& world_;
   bool has_faults_ = false;

@@ -14,6 +14,12 @@
 
 namespace anchor::sim {
 
+// Returns whether links and disks are so fast that they are no reason to prefer a server, and
+// lengthen no wait.
+inline bool is_fast(const Setup& setup) {
+  return setup.background.delay_most <= 10ms && setup.background.disk_most <= 10ms;
+}
+
 // Checks what a cluster promises while its links, disks and processors are only slow: elections
 // end, a clearly better server leads and stays, and little is sent twice. The checks need
 // Setup::steady, and end with the first action that leaves SteadyLimits or is another kind of

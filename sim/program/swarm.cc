@@ -62,9 +62,11 @@ std::shared_ptr<T> make_shared_with_children() {
 }
 
 // The runs with the heaviest loads would take most of a budget, although each has only one mix of
-// options and faults. So most runs are short, and a few are whole.
-std::optional<std::uint64_t> events_for(std::uint64_t seed) {
+// options and faults. So a search begins with many short runs. Later, runs are longer, and a few
+// are whole: one of those may take a minute.
+std::optional<std::uint64_t> events_for(std::uint64_t seed, WallTime::duration searched) {
   Choices choices(~mix64(seed));
+  if (searched < 60s) return choices.scaled(2'000, 30'000, Stream::kMix);
   if (choices.below(32, Stream::kMix) == 0) return std::nullopt;
   return choices.scaled(4'000, 60'000, Stream::kMix);
 }
@@ -149,7 +151,8 @@ class Swarm {
       SimulationOptions& simulation = begin.simulation = options_.simulation;
       simulation.seed = seed;
       simulation.profile = options_.profiles[profile];
-      if (options_.budget && !simulation.events) simulation.events = events_for(seed);
+      if (options_.budget && !simulation.events)
+        simulation.events = events_for(seed, WallTime::now() - began_);
       write_report(pipe, begin);
       const WallTime::time_point began = WallTime::now();
       auto [result, yielded, in_branches] =

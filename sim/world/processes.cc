@@ -222,6 +222,7 @@ void Processes::stop(Node& node, const Crash& how) {
   node.replica.reset();
   node.paused = false;
   node.stopping = false;
+  node.has_led = false;
   node.inputs.clear();
   node.persisted.reset();
   node.wake.reset();
@@ -336,7 +337,10 @@ void Processes::check_busy(Node& node, bool idle) {
 
 void Processes::follow_events(Node& node, const Output& output) {
   for (const raft::Event& event : output.events) {
-    if (std::holds_alternative<raft::BecameLeader>(event)) ++elections_;
+    if (std::holds_alternative<raft::BecameLeader>(event)) {
+      ++elections_;
+      node.has_led = true;
+    }
     if (std::holds_alternative<raft::StateDropped>(event))
       state_.count(FaultCounts::kStatesDropped);
     if (std::holds_alternative<raft::ConfigurationAppended>(event) && node.leads())

@@ -117,6 +117,7 @@ struct Node {
   std::map<raft::Peer, std::uint64_t> accepted{};
   bool paused = false;
   bool stopping = false;
+  bool has_led = false;  // in this process
   // Maximum duration of a write while the disk is slow; otherwise zero.
   Duration slow_disk{};
   // The average time of a sync, if it is not the background's.

@@ -118,10 +118,20 @@ TEST(Branch, IsAnOrdinaryTrace) {
 }
 
 TEST(Simulation, EndsItsFaultsAfterGivenNumberOfEvents) {
-  const SimulationResult result =
-      simulate({.seed = 1, .profile = find_profile("calm"), .events = 500});
-  EXPECT_GE(result.events, 500U);
-  EXPECT_LT(result.events, 600U);
+  // The lull begins with the run's only Heal.
+  struct Ending final : Witness {
+    void performing(const Action& action, RequestId /*first*/) override {
+      if (std::holds_alternative<Heal>(action)) events = world->timeline().event_count();
+    }
+    const World* world = nullptr;
+    std::uint64_t events = 0;
+  } ending;
+  simulate({.seed = 1, .profile = find_profile("calm"), .events = 500}, [&](Driver& driver) {
+    ending.world = &driver.world();
+    driver.world().add_witness(ending);
+  });
+  EXPECT_GE(ending.events, 500U);
+  EXPECT_LT(ending.events, 600U);
 }
 
 }  // namespace
