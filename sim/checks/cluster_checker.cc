@@ -270,7 +270,12 @@ void ClusterChecker::check_members(std::size_t node, const raft::Log& log) {
 void ClusterChecker::check_durable(std::size_t node, const raft::Log& log) const {
   const raft::Index durable = log.durable_index();
   if (durable == raft::Index()) return;
-  check(disks_[node]->holds({durable, *log.term_at(durable)}), "durable-index",
+  const DiskImage& disk = *disks_[node];
+  // A received snapshot ends a dead end on the disk before the node is told that it is stored.
+  const bool is_being_replaced = disk.snapshot.index > log.base().index &&
+                                 !log.contains(disk.snapshot) &&
+                                 disk.term_at(durable) == log.term_at(durable);
+  check(is_being_replaced || disk.holds({durable, *log.term_at(durable)}), "durable-index",
         does(node, "takes", durable, " for durable, but its disk lacks it"));
 }
 
