@@ -17,7 +17,7 @@ class PlacementRun {
   PlacementRun(Driver& driver, Choices& choices) : driver_(driver), choices_(choices) {}
 
   void run() {
-    const bool blocks = draw(3) != 0;
+    const bool blocks = draw(4) != 0;
     if (!blocks) prefer(draw(driver_.size()));
     write();
     // A path counts as blocked only if pings have crossed it for some seconds.
@@ -70,7 +70,7 @@ class PlacementRun {
     }
     const std::size_t running = driver_.size() - 1 - down;
     const std::size_t enough = driver_.size() - down - driver_.size() / 2;
-    const std::size_t paths = draw(3) != 0 ? enough : 1 + draw(running);
+    const std::size_t paths = draw(4) != 0 ? enough : 1 + draw(running);
     Cut cut{.first = Servers::of(leader_), .one_way = draw(3) != 0, .above_bytes = kMtuBytes};
     for (std::size_t path = 0; path < paths; ++path) cut.second.add(follower(down + path));
     if (draw(2) == 0) std::swap(cut.first, cut.second);

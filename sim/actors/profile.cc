@@ -199,7 +199,7 @@ Mix draw_placement(Choices& choices) {
   Mix mix;
   mix.steady = mix.only_placement = true;
   mix.raft.ping_interval = 1s;
-  mix.nodes = one_of({3, 3, 4, 5, 5}, choices);
+  mix.nodes = one_of({3, 3, 4, 5, 5, 5}, choices);
   mix.training_bytes = kNoTraining;
   mix.background.ordered_links = mix.background.counts_syncs = true;
   mix.background.delay_most = one_of({300us, 5000us}, choices);

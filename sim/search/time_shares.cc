@@ -6,11 +6,15 @@
 namespace anchor::sim {
 
 std::size_t TimeShares::next() const {
-  const double minimum = kEqualPart * seconds_ / static_cast<double>(accounts_.size());
+  // A profile with facts of its own would otherwise stay the favourite for most of a search.
+  constexpr double kMostAverages = 4;
+  const double average = seconds_ / static_cast<double>(accounts_.size());
   auto chosen = std::ranges::min_element(accounts_, {}, &Account::seconds);
-  if (chosen->seconds > minimum) {
-    chosen = std::ranges::max_element(accounts_, {}, [](const Account& account) {
-      return account.recent_yield / account.recent_seconds;
+  if (chosen->seconds > kEqualPart * average) {
+    chosen = std::ranges::max_element(accounts_, {}, [&](const Account& account) {
+      return account.seconds > kMostAverages * average
+                 ? -1
+                 : account.recent_yield / account.recent_seconds;
     });
   }
   return static_cast<std::size_t>(chosen - accounts_.begin());

@@ -58,6 +58,17 @@ TEST(TimeShares, GiveEachProfileItsMinimumAndTheRestToTheBest) {
   EXPECT_EQ(shares_of(shares, {0, 1, 5, 2}), (std::array{100, 100, 700, 100}));
 }
 
+TEST(TimeShares, GiveNoProfileMoreThanFourTimesTheAverage) {
+  TimeShares shares(10);
+  int of_best = 0;
+  for (int run = 0; run < 1000; ++run) {
+    const std::size_t profile = shares.next();
+    shares.ran(profile, 1, static_cast<double>(profile));
+    if (profile == 9) ++of_best;
+  }
+  EXPECT_NEAR(of_best, 400, 1);
+}
+
 TEST(TimeShares, LeaveProfileThatHasStoppedYielding) {
   TimeShares shares(4);
   shares_of(shares, {0, 1, 5, 2});
