@@ -168,7 +168,10 @@ std::optional<Instant> DigestAgreement::deadline(const ReplicaState& replica) co
 // before that snapshot is complete.
 void note_copy(ReplicaState& replica) {
   const raft::State& raft = replica.raft.state();
-  const bool is_copy = replica.may_be_copy() || raft.needs_snapshot() || raft.snapshots.receiving();
+  // A transfer may have been given up. Its file matters only until there is a newer one.
+  const auto& file = raft.snapshots.receiving();
+  const bool receives = file && file->position.index >= raft.snapshot_index();
+  const bool is_copy = replica.may_be_copy() || raft.needs_snapshot() || receives;
   replica.raft.note_copy(is_copy && replica.store.settings().has(kv::Capability::kNotedCopies));
 }
 
