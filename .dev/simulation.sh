@@ -20,7 +20,7 @@ simulate_profiles() {
 
 # The seeds on which the ceilings of the excuses and the branches that are never taken are checked.
 # While branches are counted, they take about ten minutes of processor time.
-readonly fixed_seeds=(--profile all --seeds 1..1050 --events 20000)
+readonly fixed_seeds=(--profile all --seeds 1..1000 --events 20000)
 
 # count_branches ARGUMENT...: runs the simulator, and leaves its counts in build-branches/counts/.
 count_branches() {

@@ -8,6 +8,7 @@
 #include "core/kv/keys/folders.h"
 #include "sim/checks/clock_checks.h"
 #include "sim/checks/session_checks.h"
+#include "sim/world/round_trip_check.h"
 #include "sim/world/violation.h"
 
 namespace anchor::sim {
@@ -61,7 +62,11 @@ OperationId History::call(ClientRequestBody request, const Caller& caller) {
     // The model sees only the encoded command.
     kv::Command sent = *command;
     sent.caller = caller;
-    check_linearizable(kv::decode_command(encoded) == sent, "a command changes when it is encoded");
+    const auto decoded = kv::decode_command(encoded);
+    // A transaction that is nested too deeply does not decode.
+    const auto* transaction = std::get_if<kv::Transaction>(&sent.body);
+    if (decoded || transaction == nullptr || is_valid(*transaction, kv::kFeatureLevel))
+      check_round_trip(sent, decoded, "a command");
     operation.command = command_hash(encoded);
     cluster_.issued(operation.command);
   } else if (const auto* release = std::get_if<ReleaseLock>(&operation.request)) {

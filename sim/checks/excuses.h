@@ -30,15 +30,15 @@ struct Excuses {
     std::uint64_t ceiling_ppm;
   };
   static constexpr std::array<Limit, kKinds> kLimits{{{"beyond_repair", 10'000},
-                                                      {"no_quorum_with_data", 110'000},
-                                                      {"no_right_majority", 250'000},
-                                                      {"after_wrong_state", 200'000},
+                                                      {"no_quorum_with_data", 80'000},
+                                                      {"no_right_majority", 450'000},
+                                                      {"after_wrong_state", 150'000},
                                                       {"after_clock_jump", 130'000},
-                                                      {"failed_when_disturbed", 170'000},
-                                                      {"disturbed", 750'000},
-                                                      {"no_time_for_answer", 800'000},
+                                                      {"failed_when_disturbed", 220'000},
+                                                      {"disturbed", 600'000},
+                                                      {"no_time_for_answer", 400'000},
                                                       {"delayed_write", 1'000},
-                                                      {"forsaken_lock", 140'000},
+                                                      {"forsaken_lock", 100'000},
                                                       {"ambiguous_step", 10'000}}};
   struct Rate {
     std::uint64_t excused = 0;

@@ -95,11 +95,12 @@ ExitCode record(const SwarmViolation& finding, const std::string& path) {
     return ExitCode::kUsage;
   }
   const bool same = result.violation && result.violation->invariant == finding.invariant;
-  if (same && !failure_in_child(trace, 10min)) {
+  if (!same) return ExitCode::kNotDeterministic;
+  if (failure_in_child(trace, 600s).value_or(Failure()).cause != cause_of(*result.violation)) {
     std::cerr << "anchor-sim: " << harmless(path) << " does not repeat the finding of seed "
               << finding.simulation.seed << "; this is a bug of the simulator\n";
   }
-  return same ? finding.kind : ExitCode::kNotDeterministic;
+  return finding.kind;
 }
 
 // A child process records the finding, because a crash may damage the memory.

@@ -7,7 +7,6 @@
 #include "core/base/hash.h"
 #include "sim/world/compressor.h"
 #include "sim/world/first_disks.h"
-#include "sim/world/round_trip_check.h"
 #include "sim/world/violation.h"
 
 namespace anchor::sim {
@@ -19,19 +18,10 @@ bool changes_members(const RequestBody& body) {
          !std::holds_alternative<raft::TransferLeadership>(*admin);
 }
 
-// An invalid command need not decode.
-void check_encoding(const RequestBody& body) {
-  const auto* command = std::get_if<kv::Command>(&body);
-  if (command == nullptr) return;
-  const auto decoded = kv::decode_command(kv::encode_command(*command));
-  if (decoded) check_round_trip(*command, decoded, "a command");
-}
-
 }  // namespace
 
 void RequestDesk::submit(Node& node, const Request& request) {
   ANCHOR_ASSERT(node.up());
-  check_encoding(request.body);
   Duration timeout = request.timeout;
   if (const auto* acquire = std::get_if<AcquireLock>(&request.body)) timeout += acquire->wait;
   last_deadline_ = std::max(last_deadline_, state_.now() + timeout);

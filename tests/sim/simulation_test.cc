@@ -25,8 +25,8 @@ std::string what(const SimulationResult& result) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0xb2d65cc14a6256df, 0x89ed3d3221bba514,
-                                                    0xc44c0b9e2db62032, 0xfb526b82693087fe,
+  constexpr std::array<std::uint64_t, 5> kHashes = {0xb2d65cc14a6256df, 0x5d7cd3f0d924bff2,
+                                                    0x1ecb54d01380fc2b, 0xa8f67bf1818d9bf6,
                                                     0x9d27b9847bcee531};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
