@@ -24,6 +24,7 @@ define_regular_parts() {
   part 'fuzz [TARGET] [SECONDS]' check_fuzz '' 'fuzz each target for a minute'
   part 'seeds [ARGUMENTS]' cmd_sim '--budget 600s' 'search for bugs for ten minutes, as sim does'
   part excuses check_excuses '' "the rates at which the simulator's checks do not apply"
+  part branches check_branches '' 'each branch of core/ is simulated, tested or explained'
   part 'profiles [SEED]' 'cmd_sim --profiles' $SRANDOM 'simulate new seeds in each profile'
   part 'compilers [SEEDS]' check_compilers '' 'compare 100 simulations built with g++ and clang'
   part 'properties [SEED]' check_properties $SRANDOM 'the property tests with new cases'
@@ -64,7 +65,6 @@ define_regular_parts() {
 define_optional_parts() {
   part 'compat [RELEASED]' check_compat '' \
     "upgrade from the last release, a commit or a server's path"
-  part branches check_branches '' 'each branch of core/ is simulated, tested or explained'
   part 'mutants [OPTIONS]' check_mutants '' 'insert known bugs, which the simulator must find'
   part 'soak [MINUTES]' check_soak '' \
     "90 minutes of Kubernetes' load and faults on the release (N, K, B)"
