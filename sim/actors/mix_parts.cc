@@ -4,19 +4,6 @@
 #include <array>
 
 namespace anchor::sim {
-namespace {
-
-std::uint64_t scaled(std::uint64_t least, std::uint64_t most, Choices& choices) {
-  return choices.scaled(least, most, Stream::kMix);
-}
-
-// Returns a limit that simulations reach; one time in four the usual one, which they do not.
-std::uint64_t limit(std::uint64_t usual, std::uint64_t least, std::uint64_t most,
-                    Choices& choices) {
-  return choices.below(4, Stream::kMix) == 0 ? usual : scaled(least, most, choices);
-}
-
-}  // namespace
 
 void add_access_control(Mix& mix, Choices& choices) {
   mix.access_changes_every = choices.between(100ms, 1s, Stream::kAccess);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 
 #include "sim/actors/profile.h"
 #include "sim/world/choices.h"
@@ -15,6 +16,16 @@ inline bool coin(Choices& choices) {
 template <typename T, std::size_t N>
 T one_of(const T (&values)[N], Choices& choices) {
   return values[choices.below(N, Stream::kMix)];
+}
+
+inline std::uint64_t scaled(std::uint64_t least, std::uint64_t most, Choices& choices) {
+  return choices.scaled(least, most, Stream::kMix);
+}
+
+// Returns a limit that simulations reach; one time in four the usual one, which they do not.
+inline std::uint64_t limit(std::uint64_t usual, std::uint64_t least, std::uint64_t most,
+                           Choices& choices) {
+  return choices.below(4, Stream::kMix) == 0 ? usual : scaled(least, most, choices);
 }
 
 // Returns a cluster with its options and clients, and without faults.
