@@ -19,8 +19,7 @@ void VerdictChecks::booted(const Node& node) {
   // Another's file may have become durable without being installed.
   if (origin.known_snapshots.insert(snapshot).second && snapshot >= notes_copies_since_)
     origin.received = snapshot;
-  origin.may_doubt |= snapshot > image.commit_index;
-  const bool in_doubt = origin.may_doubt && node.replica->raft().state().hard_state.may_be_copy;
+  const bool in_doubt = node.replica->raft().state().hard_state.may_be_copy;
   origin.suspected = in_doubt ? node.replica->applied_index() : raft::Index();
 }
 
@@ -47,8 +46,6 @@ void VerdictChecks::stepped(const Node& node, const std::vector<Input>& inputs,
     }
   }
   if (output.snapshot_save) origin.known_snapshots.insert(output.snapshot_save->position.index);
-  origin.may_doubt |=
-      !output.snapshot_parts.empty() || node.replica->raft().state().needs_snapshot();
   const auto& noted = node.replica->store().digest_check();
   const auto checkpoint = checkpoints_.find(noted.number);
   if (checkpoint == checkpoints_.end() || checkpoint->second.digest == noted.digest) return;

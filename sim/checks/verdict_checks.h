@@ -46,7 +46,6 @@ class VerdictChecks {
   struct Origin {
     raft::Index received{};                   // as the node must know
     raft::Index suspected{};                  // as it may believe
-    bool may_doubt = false;                   // a start may take its snapshot for a copy
     std::set<raft::Index> known_snapshots{};  // that it has saved, installed or started with
   };
 
