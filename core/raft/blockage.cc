@@ -66,7 +66,7 @@ std::optional<Instant> forwards_held_up_since(const State& state, const Leader& 
 
 void notice_stuck_followers(State& state, const Leader& leader) {
   for (const auto& [id, progress] : leader.followers) {
-    const Duration allowed = progress.timeout + kStuck + wait_for_data(state, progress);
+    const Duration allowed = std::max(kStuck, progress.timeout) + wait_for_data(state, progress);
     if (progress.answers(state.now) && progress.last_heard - progress.timing.data_heard >= allowed)
       state.blocked_paths.found(id, state.now);
   }

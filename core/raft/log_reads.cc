@@ -21,8 +21,12 @@ bool read_must_wait(const State& state, const Progress& progress) {
   const DiskReads::Request& read = progress.disk_reads.last;
   const std::uint64_t written =
       log.bytes_between(std::max(read.log_end, log.base().index), log.last().index);
-  const Duration pause =
-      std::min(state.options.time_to_send(4 * read.bytes), state.options.election_timeout);
+  const Options& options = state.options;
+  // A full message in each election timeout, also if large entries leave each one half empty.
+  Duration longest = options.election_timeout;
+  if (read.bytes < options.append_bytes)
+    longest = Duration(longest.count() * read.bytes / options.append_bytes);
+  const Duration pause = std::min(options.time_to_send(4 * read.bytes), longest);
   return written > 0 && 4 * written < read.bytes && state.now - read.requested < pause;
 }
 

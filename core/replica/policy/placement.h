@@ -28,9 +28,10 @@ class Placement {
  public:
   // For this long, only a wrong state or a stalled disk overrides an operator's transfer.
   static constexpr Duration kOperatorsChoiceLasts = std::chrono::hours(1);
-  // The rests of this server. A machine that stays slow is soon left alone for good.
+  // The rests of this server. A machine that stays slow is soon left alone for good. A rest
+  // doubles only after the last one has passed, so it cannot overflow.
   static constexpr raft::Rest kRests{.first = std::chrono::minutes(10),
-                                     .longest = std::chrono::days(30),
+                                     .longest = Duration::max(),
                                      .memory = std::chrono::days(1)};
 
   // Starts the transfer that an operator or a shutdown asks for, and returns its target. Without a

@@ -178,6 +178,15 @@ TEST(Heartbeats, DoNotKeepLeaderWhoseEntriesAreStuck) {
   EXPECT_FALSE(leader.leads());
 }
 
+TEST(Heartbeats, MakePathBlockedAfterTenSecondsWithoutOtherAnswers) {
+  Server leader(Start{});
+  make_established_leader(leader);
+  answer_only_heartbeats(leader, 9900ms);
+  EXPECT_FALSE(leader.raft().state().is_blocked(id_of(2)));
+  answer_only_heartbeats(leader, 300ms);
+  EXPECT_TRUE(leader.raft().state().is_blocked(id_of(2)));
+}
+
 TEST(Overload, LeaderRefusesProposalsBehindMuchOldData) {
   Server leader(Start{});
   make_established_leader(leader);

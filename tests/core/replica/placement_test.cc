@@ -107,6 +107,8 @@ TEST(Placement, RestsDoubleUnlessTheLastOneEndedOverADayAgo) {
   EXPECT_EQ(rest.last, std::chrono::minutes(20));
   rest.begin(rest.until + std::chrono::hours(25));
   EXPECT_EQ(rest.last, std::chrono::minutes(10));
+  for (int rests = 0; rests < 16; ++rests) rest.begin(rest.until);
+  EXPECT_EQ(rest.last, std::chrono::minutes(10 << 16));
 }
 
 TEST(Placement, StarvedLeaderPassesOverPriorityThatIsNotClearlyBetter) {

@@ -331,14 +331,13 @@ TEST(StatedRules, HistoryIsDroppedFromQuarterOrSixteenthOfData) {
   EXPECT_TRUE(drops_history(MemoryRoom::kTight, 1.0 / 16));
 }
 
-// Returns a leader with 5 MiB of log on its disk, and a new member that lacks all of it. Sixteen
-// entries almost fill a message of 1 MiB.
-Servers with_new_member(std::uint64_t snapshot_rate) {
+// Returns a leader with 5 MB of log on its disk, and a new member that lacks all of it.
+Servers with_new_member(std::uint64_t snapshot_rate, std::size_t entry_bytes) {
   Servers servers(1, {.raft = {.snapshot_bytes_per_second = snapshot_rate, .tail_bytes = 0},
                       .snapshot_bytes = kGiB});
   servers.elect(1);
-  for (int writes = 0; writes < 80; ++writes) {
-    servers[1].write("old", std::string(65'000, 'v'));
+  for (std::size_t bytes = 0; bytes < 5'200'000; bytes += entry_bytes) {
+    servers[1].write("old", std::string(entry_bytes, 'v'));
     servers.settle();
   }
   servers[1].administer(raft::AddServer{
@@ -349,9 +348,11 @@ Servers with_new_member(std::uint64_t snapshot_rate) {
 }
 
 // Returns the time between two messages of the log for a new member, while a client writes this
-// many bytes every 10 ms; nullopt if the leader does not send them.
-std::optional<Duration> time_per_mebibyte(std::uint64_t snapshot_rate, std::size_t write_bytes) {
-  Servers servers = with_new_member(snapshot_rate);
+// many bytes every 10 ms; nullopt if the leader does not send them. By default, sixteen entries
+// almost fill a message of 1 MiB.
+std::optional<Duration> time_per_message(std::uint64_t snapshot_rate, std::size_t write_bytes,
+                                         std::size_t entry_bytes = 65'000) {
+  Servers servers = with_new_member(snapshot_rate, entry_bytes);
   Server& leader = servers[1];
   std::vector<Instant> times;
   for (const Instant end = leader.now() + 5s; leader.now() < end;) {
@@ -373,9 +374,10 @@ std::optional<Duration> time_per_mebibyte(std::uint64_t snapshot_rate, std::size
 }
 
 TEST(StatedRules, NewMemberGetsLogAtHighestOfThreeRates) {
-  EXPECT_EQ(time_per_mebibyte(40 * kMiB, 1), 100ms);  // a quarter of the snapshot rate
-  EXPECT_EQ(time_per_mebibyte(kMiB, 13'100), 200ms);  // four times the writes' 1.25 MiB/s
-  EXPECT_EQ(time_per_mebibyte(kMiB, 1), raft::Options().election_timeout);
+  EXPECT_EQ(time_per_message(40 * kMiB, 1), 100ms);  // a quarter of the snapshot rate
+  EXPECT_EQ(time_per_message(kMiB, 13'100), 200ms);  // four times the writes' 1.25 MiB/s
+  EXPECT_EQ(time_per_message(kMiB, 1), raft::Options().election_timeout);
+  EXPECT_EQ(time_per_message(kMiB, 1, 620'000), raft::Options().election_timeout * 6 / 10);
 }
 
 }  // namespace
