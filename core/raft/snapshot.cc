@@ -409,15 +409,18 @@ bool install_snapshot(State& state, Role& role, const SnapshotFile& file,
   // A candidate follows no leader, but the snapshot must not contradict its committed entries.
   if (contradicts(state, follower == nullptr ? Follower() : *follower, position)) return false;
   state.snapshots.add(file);
+  const SharedConfiguration before = state.log.configuration();
   if (!state.log.contains(position)) {
     state.log.restart_after(position, std::move(configuration));
   }
   state.commit_index = std::max(state.commit_index, position.index);
   state.output.events.push_back(SnapshotInstalled{state.term(), position});
   if (auto* candidate = std::get_if<Candidate>(&role)) {
-    // Discard votes from servers that are not in the snapshot's configuration.
+    // Discard the votes of removed servers. A new one with the same name has a vote of its own.
     std::erase_if(candidate->granted, [&](const ServerId& id) {
-      return id != state.self.id && state.configuration().find(id) == nullptr;
+      if (id == state.self.id) return false;
+      const Member* voter = before->find(id);
+      return voter == nullptr || !state.configuration().has(voter->peer());
     });
   }
   if (follower == nullptr) return true;

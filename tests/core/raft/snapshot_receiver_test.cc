@@ -135,5 +135,23 @@ TEST(SnapshotReceiver, CandidateIgnoresSnapshotThatContradictsCommittedEntries) 
   EXPECT_EQ(server.last_index(), 4U);
 }
 
+TEST(SnapshotReceiver, CandidateDiscardsVoteOfServerThatSnapshotHasReplaced) {
+  for (const Incarnation of_second : {Incarnation(0), Incarnation(3)}) {
+    Server server(Start{.configuration = configuration_of(5), .log_terms = {1}, .term = Term(3)});
+    make_candidate(server);
+    const VoteReply vote{.campaign_term = server.term(), .granted = true};
+    server.hear(2, server.term(), vote);
+    Configuration members = configuration_of(5);
+    members.members[1].incarnation = of_second;
+    server.step([&](Raft& raft) {
+      raft.install_snapshot(snapshot_at(5, 3),
+                            {Index(4), std::make_shared<const Configuration>(members)});
+    });
+    server.complete_writes();
+    server.hear(3, server.term(), vote);
+    EXPECT_EQ(server.leads(), of_second == Incarnation(0));
+  }
+}
+
 }  // namespace
 }  // namespace anchor::raft::snapshot_receiver_test
