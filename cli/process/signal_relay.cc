@@ -9,13 +9,14 @@ namespace {
 
 // Returns whether the kernel drops the first signal if it is still pending when the second comes.
 bool is_dropped_by(int earlier, int later) {
-  const auto stops = [](int signal) {
-    return signal == SIGTSTP || signal == SIGTTIN || signal == SIGTTOU;
-  };
-  return (earlier == SIGCONT && stops(later)) || (stops(earlier) && later == SIGCONT);
+  return (earlier == SIGCONT && pauses_job(later)) || (pauses_job(earlier) && later == SIGCONT);
 }
 
 }  // namespace
+
+bool pauses_job(int signal) {
+  return signal == SIGTSTP || signal == SIGTTIN || signal == SIGTTOU;
+}
 
 void SignalRelay::received(int signal, Clock::time_point now) {
   Held held{.signal = signal};

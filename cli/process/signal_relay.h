@@ -10,6 +10,9 @@
 
 namespace anchor::cli {
 
+// Returns whether a terminal sends this signal to pause a job.
+bool pauses_job(int signal);
+
 // Decides which of anchorctl's signals its command still lacks, by the table in guard.h.
 //
 // systemd signals the processes of a unit one after another. So each signal is held for a moment,

@@ -155,8 +155,7 @@ bool Wrapper::read_reports(int timeout_ms) {
       command.job_was_paused = false;
     } else {
       command.relay.reported(report, SignalRelay::Clock::now());
-      command.job_was_paused |=
-          report.number == SIGTSTP || report.number == SIGTTIN || report.number == SIGTTOU;
+      command.job_was_paused |= pauses_job(report.number);
     }
   }
   return false;
