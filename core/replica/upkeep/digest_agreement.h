@@ -25,7 +25,7 @@ namespace anchor {
 // verdict the replicas keep serving, unless reports differ.
 class DigestAgreement {
  public:
-  // `interval` is the time between two checkpoints. If voters report different digests, the leader
+  // `interval` is the time between two checkpoints. If the reported digests differ, the leader
   // waits up to `patience` for more reports before it declares that there is no majority. It waits
   // longer if a voter's link or disk is slow.
   DigestAgreement(Duration interval, Duration patience)
@@ -74,7 +74,7 @@ class DigestAgreement {
     std::optional<raft::Index> open{};
     Instant published{};
     std::map<raft::ServerId, raft::DigestReport> reports{};
-    // Set only while the reports of voters differ.
+    // Set only while the reports differ.
     std::optional<Instant> patience_ends{};
     // What the slowest voter adds to the patience.
     Duration slowness{};
