@@ -73,10 +73,11 @@ void AimedFaults::strike(Server server) {
                             .down = draw(2) == 0 ? 1ms : lasts});
       return;
     case 2:
+      if (draw(2) == 0) return injector_.cut_off_locker(server, lasts);
       driver_.perform(Cut{it, Servers::of(Servers::kOthers), draw(2) == 0, lasts});
       return;
     case 3:
-      driver_.perform(Pause{server, lasts});
+      driver_.perform(draw(4) == 0 ? Action(Stop{server, lasts, 1ms}) : Pause{server, lasts});
       return;
     case 4:
       driver_.perform(SlowDisk{server, timeout, lasts});

@@ -12,9 +12,33 @@ void CompressionOperator::start() {
     if (draw(8) == 0) driver_.perform(Purge{{draw(driver_.size())}});
     const Server server{draw(2) == 0 ? Server::kLeader : draw(driver_.size())};
     const kv::Command change(choose_change());
+    if (draw(4) == 0) put_cold_value();
+    // A forwarded write may so outlast the dictionary with which it was compressed.
+    if (draw(8) == 0) {
+      driver_.perform(Intercept{.effect = Intercept::Effect::kDelay,
+                                .kind = MessageKind::kForward,
+                                .late = 100ms * static_cast<int>(1 + draw(10)),
+                                .count = 2,
+                                .lasts = 100ms});
+    }
     driver_.perform(Request{server, change, draw(16) == 0 ? users_.caller_for(0) : users_.root()});
     start();
   });
+}
+
+// No client overwrites it, so only a pass of the leader changes its form.
+void CompressionOperator::put_cold_value() {
+  const std::string value = std::to_string(++cold_values_) + std::string(100, '.');
+  const kv::Put put{"cold" + std::to_string(draw(3)), Bytes::copy_of(value), {}};
+  driver_.perform(Request{.body = kv::Command(put), .caller = users_.root()});
+}
+
+void CompressionOperator::finish() {
+  if (every_ == Duration() || draw(2) == 0) return;
+  for (const kv::Command& command :
+       {kv::Command(kv::ChangeSettings{{{"compression", 0}}}),
+        kv::Command(kv::ChangeCompression{.retires_dictionaries = true})})
+    driver_.perform(Request{.body = command, .caller = users_.root()});
 }
 
 kv::CommandBody CompressionOperator::choose_change() {

@@ -16,15 +16,19 @@ class CompressionOperator {
       : every_(mix.compression_changes_every), driver_(driver), users_(users), choices_(choices) {}
 
   void start();
+  // Often switches compression off, so that no new dictionary makes the values leave the old ones.
+  void finish();
 
  private:
   std::uint64_t draw(std::uint64_t bound) { return choices_.below(bound, Stream::kCompression, 1); }
+  void put_cold_value();
   kv::CommandBody choose_change();
 
   const Duration every_;
   Driver& driver_;
   Users& users_;
   Choices& choices_;
+  std::uint64_t cold_values_ = 0;
 };
 
 }  // namespace anchor::sim

@@ -14,6 +14,8 @@ Driver::Driver(const Setup& setup) : world_(setup) {
   world_.add_witness(request_checks_);
   world_.add_witness(placement_checks_);
   world_.add_witness(timer_checks_);
+  world_.add_witness(election_checks_);
+  world_.add_witness(snapshot_checks_);
   world_.add_witness(checks_);
   world_.add_witness(repair_checks_);
   world_.add_witness(force_checks_);

@@ -16,8 +16,10 @@
 #include "sim/checks/repair_checks.h"
 #include "sim/checks/request_checks.h"
 #include "sim/checks/service_checks.h"
+#include "sim/checks/snapshot_checks.h"
 #include "sim/checks/steady_checks.h"
 #include "sim/checks/timer_checks.h"
+#include "sim/checks/vote_checks.h"
 #include "sim/checks/work_checks.h"
 #include "sim/world/choices.h"
 #include "sim/world/event_queue.h"
@@ -35,6 +37,11 @@ class Driver final : private Witness {
   using Answer = std::function<void(const Outcome*)>;
 
   explicit Driver(const Setup& setup);
+
+  void start() {
+    checks_.start();
+    world_.start();
+  }
 
   World& world() { return world_; }
   const World& world() const { return world_; }
@@ -83,10 +90,12 @@ class Driver final : private Witness {
   RenewalChecks renewal_checks_{world_, checks_.checker().leases()};
   WorkChecks work_checks_{world_.setup()};
   TimerChecks timer_checks_;
+  SnapshotChecks snapshot_checks_;
+  ElectionChecks election_checks_;
   RequestChecks request_checks_{checks_.checker()};
   Disturbances disturbances_{world_, checks_.checker()};
   ServiceChecks service_checks_{world_, checks_.checker(), disturbances_, checks_.excuses()};
-  ExpiryChecks expiry_checks_{world_, checks_.checker(), disturbances_};
+  ExpiryChecks expiry_checks_{world_, checks_, disturbances_};
   PlacementChecks placement_checks_{world_};
   SteadyChecks steady_checks_{world_};
   BlockageChecks blockage_checks_{world_};

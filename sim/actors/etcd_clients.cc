@@ -90,9 +90,20 @@ void EtcdClients::lock() {
   if (one_in(3)) lock.timeout = 1ms * static_cast<int>(1 + draw(1000));
   const std::uint64_t client = kStreamClients + kObservingClients + draw(kLockingClients);
   call(client, lock);
+  if (one_in(16)) return lose_answer_and_retry(lock);
   if (!one_in(5)) return;
   const Duration patience = choices_.between(0us, one_in(2) ? 2ms : 100ms, Stream::kEtcdClients);
   driver_.after(patience, [this, client] { call(client, EtcdLeave{}); });
+}
+
+// The first server later deletes the key that it may have put, which the retry may hold by then.
+void EtcdClients::lose_answer_and_retry(const EtcdLock& lock) {
+  keep_from_server(MessageKind::kForwardReply, 20ms);
+  driver_.after(20ms, [this, lock] { call(++last_number_, lock); });
+}
+
+void EtcdClients::keep_from_server(MessageKind kind, Duration lasts) {
+  driver_.perform(Intercept{.kind = kind, .to = Servers::of(last_node_), .lasts = lasts});
 }
 
 // etcd's client libraries write the keys themselves. These two are of the same age.
@@ -194,6 +205,9 @@ void EtcdClients::use_store() {
   for (std::uint64_t left = kind < 24 ? 1 : 2 + draw(12); left > 0; --left)
     puts.success.emplace_back(kv::PutOperation{key_name(first + left - 1), new_value()});
   request(kv::Command(puts));
+  // The server then knows of revisions that it has not applied.
+  if (one_in(16))
+    keep_from_server(MessageKind::kAppend, choices_.scaled(10ms, 300ms, Stream::kEtcdClients));
 }
 
 // The operator later starts the server at that address, or removes the member.

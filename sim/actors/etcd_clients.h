@@ -28,6 +28,9 @@ class EtcdClients {
   void call(std::uint64_t client, EtcdMethod method, bool as_root = false);
   void request(RequestBody body, bool as_root = false);
   void lock();
+  void lose_answer_and_retry(const EtcdLock& lock);
+  // Drops these messages to the node of the last call.
+  void keep_from_server(MessageKind kind, Duration lasts);
   void use_queue();
   void enter_as_library();
   void use_stream();

@@ -64,7 +64,10 @@ void FaultInjector::start() {
   repeat(faults_.torn_commits, [this] { tear_commits(); });
   repeat(faults_.forced_starts, [this] { force(); });
   repeat(faults_.copies, [this] {
-    driver_.perform(CopyDisk{any_node()});
+    const Server server{draw(driver_.size())};
+    driver_.perform(CopyDisk{server});
+    // The copy's start then has the same boot number as this one.
+    if (draw(3) == 0) driver_.perform(Crash{.server = server, .down = 1ms});
     driver_.after(up_to(faults_.copies.longest), [this] {
       driver_.perform(StartCopy{draw(2) == 0, up_to(faults_.copies.longest)});
     });
@@ -185,6 +188,16 @@ void FaultInjector::strand_leader(Server with) {
       std::ranges::none_of(driver_.world().nodes(), &Node::needs_repair))
     driver_.perform(Rot{with, {Decay::Part::kDatabase}, false, 1ms});
   driver_.after(lasts, [this] { rot_contested_entry(); });
+}
+
+void FaultInjector::cut_off_locker(Server server, Duration lasts) {
+  // A crash excuses the locks for which its server was asked, so each request has its own.
+  driver_.perform(Request{.server = server,
+                          .body = AcquireLock{"n" + std::to_string(++crowds_), 600s, 0s},
+                          .caller = users_.root(),
+                          .timeout = lasts / 2 + 1ms});
+  const Cut cut{Servers::of(server.number), Servers::of(Servers::kOthers), false, lasts};
+  driver_.after(mix_.background.delay_most, [this, cut] { driver_.perform(cut); });
 }
 
 // Values are small, so only a very low bandwidth holds messages up.
@@ -336,6 +349,7 @@ void FaultInjector::tear_commits() {
   if (std::ranges::any_of(driver_.world().nodes(), &Node::needs_repair) && draw(8) != 0) return;
   if (draw(3) == 0) return tear_commit(any_node());
   if (choices_.below(4, Stream::kStarts) == 0) return lose_power_twice();
+  if (draw(4) == 0) return tear_without_leader();
   const Duration longest = faults_.torn_commits.longest;
   const Duration lead = up_to(300ms);
   if (draw(2) == 0)
@@ -347,6 +361,13 @@ void FaultInjector::tear_commits() {
         driver_.perform(Crash{.server = {node.number}, .power_lost = true, .down = up_to(longest)});
     }
   });
+}
+
+// The leader is down for longer than the grace period. With three servers, no other can be elected
+// until the doubt has ended.
+void FaultInjector::tear_without_leader() {
+  driver_.perform(Rot{{Server::kFollower}, {Decay::Part::kTornCommit}, false, 20ms});
+  driver_.perform(Crash{.server = {Server::kLeader}, .down = mix_.torn_commit_grace + 2s});
 }
 
 // A server with a damaged commit hears all others but one. After the second failure, that one is

@@ -22,6 +22,9 @@ class FaultInjector {
   // Cuts the leader off, with this server if they are a minority, and sends it requests that it
   // cannot complete. Their logs then have a dead end, which a later leader replaces.
   void strand_leader(Server with);
+  // Asks the server for a lock, and cuts it off before it learns the outcome. Its client gives up
+  // meanwhile, so only the server can remove the request from the queue.
+  void cut_off_locker(Server server, Duration lasts);
 
  private:
   void repeat(const Episodes& episodes, std::function<void()> begin);
@@ -45,6 +48,7 @@ class FaultInjector {
   void tear_commits();
   void give_up_commit(Server server);
   void tear_commit(Server server);
+  void tear_without_leader();
   void lose_power_twice();
   void force();
   void vanish();

@@ -2,6 +2,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
+#include <string>
 
 #include "sim/actors/workload.h"
 
@@ -27,6 +29,18 @@ std::size_t former_leader(const Driver& driver, std::size_t first) {
   return first;
 }
 
+// Gives the servers the time after which a lock must not be blocked any more.
+void await_free_locks(Driver& driver) {
+  for (Duration waited{}; waited < 2 * ExpiryChecks::kTimeToLeave; waited += 1s) {
+    const auto leader = driver.world().leader();
+    const std::set<std::string> excused = driver.checks().forsaken_locks(Servers::all());
+    if (!leader ||
+        driver.checker().locks().blocked(driver.node(*leader).replica->store(), excused).empty())
+      return;
+    driver.run_until(driver.now() + 1s);
+  }
+}
+
 }  // namespace
 
 void run_lull(Driver& driver, const Load& load, Users& users, Operator& the_operator,
@@ -47,6 +61,7 @@ void run_lull(Driver& driver, const Load& load, Users& users, Operator& the_oper
                               driver.now() + 4 * timeout + 400ms);
   }
   driver.run_until(driver.now() + 2 * timeout + (draw(8) == 0 ? kLongIdle : kIdle));
+  await_free_locks(driver);
   if (draw(2) == 0) return;
   Load brief = load;
   brief.clients = 4;

@@ -187,6 +187,8 @@ void add_compression(Mix& mix, Choices& choices) {
   mix.compression_pause = one_of({1ms, 1ms, 20ms}, choices);
   mix.dictionary_grace = one_of({0ms, 0ms, 20ms, 1000ms}, choices);
   mix.background.job_most = one_of({1ms, 20ms, 200ms}, choices);
+  // Slow commits let writes overtake the values that a job has compressed again.
+  if (coin(choices)) mix.background.disk_most = std::max<Duration>(mix.background.disk_most, 10ms);
   // Each check of the digests renews the history.
   mix.digest_interval = one_of({200ms, 500ms, 2000ms}, choices);
 }

@@ -209,10 +209,24 @@ const raft::Member& Operator::choose_leaving(const raft::Configuration& configur
   return *std::ranges::min_element(configuration.members, {}, last);
 }
 
+// The server's connections stay open, and its last answers may arrive when a new one has its name.
+void Operator::fail_silently(Server server) {
+  const Duration late = choices_.scaled(50ms, 2s, Stream::kOperator);
+  driver_.perform(Intercept{.effect = Intercept::Effect::kRepeat,
+                            .kind = MessageKind::kAccept,
+                            .from = Servers::of(server.number),
+                            .late = late,
+                            .lasts = mix_.raft.heartbeat_interval});
+  driver_.after(mix_.raft.heartbeat_interval, [=, this] {
+    if (!stopped_) driver_.perform(Crash{.server = server, .power_lost = true, .down = late});
+  });
+}
+
 void Operator::remove() {
   const raft::Configuration* members = any_configuration();
   if (members == nullptr) return;
   const raft::Member member = choose_leaving(*members);
+  if (number_of(member.id) < driver_.size() && draw(4) == 0) fail_silently({number_of(member.id)});
   ask(raft::RemoveServer{.id = member.id, .force = draw(8) == 0},
       [this, member](const Outcome* outcome) { removed(member, outcome); });
 }

@@ -51,6 +51,7 @@ class Operator {
   bool is_admitted(const Joiner& joiner, const Outcome* outcome) const;
   void admit(const Joiner& newcomer, Instant until);
   const raft::Member& choose_leaving(const raft::Configuration& configuration);
+  void fail_silently(Server server);
   void remove();
   void remove_during_repairs();
   void removed(const raft::Member& member, const Outcome* outcome);

@@ -25,7 +25,7 @@ class PlacementRun {
     const auto leader = driver_.world().leader();
     if (!leader) return;
     leader_ = *leader;
-    if (blocks) return block_paths();
+    if (blocks) return draw(6) == 0 ? slow_down_all_disks() : block_paths();
     displace_leader();
     await_successor(kTimeForMove);
     driver_.run_until(driver_.now() + kTimeForMove);
@@ -77,6 +77,12 @@ class PlacementRun {
     driver_.perform(cut);
     await_successor(running < raft::majority(driver_.size()) ? 16s : SteadyChecks::kSettling + 5s);
     driver_.run_until(driver_.now() + 1s);
+  }
+
+  // No follower is a better leader then.
+  void slow_down_all_disks() {
+    driver_.perform(SetSyncs{Servers::all(), up_to(SteadyLimits::kSync)});
+    driver_.run_until(driver_.now() + 10s);
   }
 
   // Afterwards, the leader's priority must not bring it back.

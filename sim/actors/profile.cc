@@ -260,7 +260,7 @@ Mix draw_starts(Choices& choices) {
   mix.taken_over = coin(choices);
   if (mix.taken_over) mix.restored_keys = mix.keys;
   if (!mix.taken_over || coin(choices)) {
-    mix.faults.forced_starts = {.every = one_of({3s, 8s}, choices), .longest = {}};
+    mix.faults.forced_starts = {.every = one_of({1s, 3s, 8s}, choices), .longest = {}};
     add_changes(mix, choices);
   }
   if (coin(choices)) add_snapshots(mix, choices);

@@ -490,6 +490,11 @@ kv::Transaction RequestChooser::choose_extended(bool writes, std::size_t depth) 
     transaction.compare.push_back(choose_compare(true));
   for (auto* branch : {&transaction.success, &transaction.failure}) {
     for (std::uint64_t count = 1 + draw(2); count > 0; --count) branch->push_back(operation());
+    // A nested comparison must not see what the transaction has written before it.
+    const auto* put = std::get_if<kv::PutOperation>(&branch->back());
+    if (put == nullptr || depth >= 2 || draw(4) != 0) continue;
+    client_.key = put->key;
+    branch->emplace_back(kv::Transaction{{choose_compare(true)}, {choose_get()}, {}});
   }
   return transaction;
 }

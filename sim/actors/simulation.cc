@@ -8,6 +8,7 @@
 #include "sim/actors/etcd_clients.h"
 #include "sim/actors/fault_injector.h"
 #include "sim/actors/greedy_clients.h"
+#include "sim/actors/last_moments.h"
 #include "sim/actors/lull.h"
 #include "sim/actors/memory_run.h"
 #include "sim/actors/operator.h"
@@ -69,6 +70,7 @@ class MixedRun {
     Load load = mix_;
     load.clients = std::min(load.clients, kMostClientsInRecovery);
     if (is_light) load.think_most = std::max<Duration>(load.think_most, 200ms);
+    compression_operator_.finish();
     check_recovery(driver_, load);
   }
 
@@ -76,7 +78,9 @@ class MixedRun {
   bool checks_recovery() {
     if (is_branch_) return draw(48) == 0;
     if (mix_.brief) return draw(8) == 0;
-    return events() < last_event_ || draw(4) == 0;
+    // Only that check sees whether compression comes to rest.
+    const bool compresses = mix_.compression_changes_every != Duration();
+    return events() < last_event_ || draw(compresses ? 2 : 4) == 0;
   }
 
   void start_actors() {
@@ -85,7 +89,7 @@ class MixedRun {
     operator_.start();
     users_.start();
     workload_.start();
-    if (!mix_.brief) workload_.reuse_lease_id();
+    last_moments_.start();
     watchers_.start();
     etcd_clients_.start();
     greedy_clients_.start();
@@ -110,6 +114,7 @@ class MixedRun {
   Choices& choices_;
   Users users_{mix_, driver_, choices_};
   Workload workload_{mix_, driver_, users_, choices_};
+  LastMoments last_moments_{driver_, users_, choices_};
   Watchers watchers_{mix_, driver_, users_, choices_};
   EtcdClients etcd_clients_{mix_, driver_, users_, choices_};
   GreedyClients greedy_clients_{mix_, driver_, users_, choices_};
@@ -157,7 +162,7 @@ SimulationResult run_world(const Setup& setup, const Observe& observe,
   std::optional<Violation> violation;
   std::string excuse;
   try {
-    driver.world().start();
+    driver.start();
     act_until_limit(driver, act);
     driver.checks().finish();
   } catch (const Violation& found) {

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/replica/deadlines.h"
 #include "sim/actors/request_chooser.h"
 
 namespace anchor::sim {
@@ -125,20 +124,6 @@ void Workload::answered(std::size_t number, const Outcome* outcome) {
     ++(slowed ? slowed_ : unserved_);
   }
   consider_retry(number, outcome != nullptr && std::holds_alternative<NotApplied>(*outcome));
-}
-
-// Revokes a lease and grants its id again, about when it expires. The leader then proposes the old
-// lease's expiry after both commands, before it has applied them.
-void Workload::reuse_lease_id() {
-  constexpr kv::LeaseId kId(std::uint64_t{1} << 63);
-  constexpr Duration kTtl = 1s;
-  driver_.perform(Request{.body = kv::Command(kv::RevokeLease{kId}), .caller = users_.root()});
-  driver_.perform(Request{.body = kv::Command(kv::GrantLease{kTtl, kId}), .caller = users_.root()});
-  const Setup& setup = driver_.world().setup();
-  const Duration commit = setup.background.disk_most + setup.background.delay_most;
-  const Duration late = choices_.between(0us, commit, Stream::kEtcd, clients_.size());
-  driver_.after(lengthened(kTtl, setup.raft.max_clock_drift_ppm) + late,
-                [this] { reuse_lease_id(); });
 }
 
 }  // namespace anchor::sim

@@ -21,8 +21,6 @@ class Workload {
       : load_(load), driver_(driver), users_(users), choices_(choices), clients_(load.clients) {}
 
   void start();
-  // Starts one more client, which uses the commands for etcd's API on one lease ID.
-  void reuse_lease_id();
   // Sends no new requests.
   void stop() { stopped_ = true; }
   bool idle() const;

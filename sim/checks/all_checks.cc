@@ -66,6 +66,10 @@ AllChecks::AllChecks(const World& world)
     keys_.emplace().exclude(kv::KeyRange::of_prefix("lock/"));
     if (setup_.restored_keys != 0) keys_->exclude(kv::KeyRange::of_prefix("k"));
   }
+  access_.emplace(checker_, kv::Store());
+}
+
+void AllChecks::start() {
   kv::Store first;
   if (setup_.restored_keys != 0) {
     Model old;
@@ -77,7 +81,7 @@ AllChecks::AllChecks(const World& world)
                      old.restored(Backup::kPosition.index, Backup::kGap));
     first = Backup::restored(setup_);
   }
-  if (world.setup().damaged_states) verdicts_.emplace(checker_, first);
+  if (world_.setup().damaged_states) verdicts_.emplace(checker_, first);
   access_.emplace(checker_, std::move(first));
 }
 

@@ -29,6 +29,8 @@ class AllChecks final : public Witness {
  public:
   explicit AllChecks(const World& world);
 
+  // Call before the world starts. Unlike the constructor, it runs the core, which may fail.
+  void start();
   // Runs the checks that are due at the end of a run.
   void finish();
 

@@ -74,6 +74,27 @@ void ExpiryChecks::stepped(const Node& node, const std::vector<Input>& inputs,
   if (world_.now() < checked_ + kBetweenChecks) return;
   checked_ = world_.now();
   if (const auto quiet = disturbances_.quiet_since(node)) check_all(node, *quiet);
+  check_locks(node);
+}
+
+void ExpiryChecks::check_locks(const Node& leader) {
+  if (!lock_answered_ || world_.setup().damaged_states) return;
+  const Duration allowed = disturbances_.at_most(kTimeToLeave) + disturbances_.patience();
+  const auto has_had_time = [&](std::optional<Instant> since) {
+    return since && *since + allowed <= world_.now();
+  };
+  if (!has_had_time(lock_answered_) || !has_had_time(disturbances_.quiet_since(leader))) return;
+  Servers quiet;
+  for (const Node& node : world_.nodes()) {
+    if (!lock_requests_[node.number].empty()) return;
+    if (node.up() && has_had_time(disturbances_.quiet_since(node))) quiet.add(node.number);
+  }
+  const auto blocked_by = [&](Servers servers) {
+    return checker_.locks().blocked(leader.replica->store(), checks_.forsaken_locks(servers));
+  };
+  if (blocked_by(Servers::all()).empty()) return lock_answered_.reset();
+  const std::string name = blocked_by(quiet);
+  check_timely(name.empty(), "lock-stays-blocked", [&] { return "lock " + name; });
 }
 
 void ExpiryChecks::check_all(const Node& leader, Instant quiet) {

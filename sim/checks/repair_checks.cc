@@ -69,6 +69,7 @@ void RepairChecks::asked_for_repair(const Node& node, const Node* asked,
                                     const repair::Question& question,
                                     const repair::Answer* answer) {
   follow_help(node, asked, question, answer);
+  if (question.tail && asked != nullptr) follow_grace(node, *asked, answer);
   const auto doubt = doubts_.find(node.number);
   if (doubt == doubts_.end() || asked == nullptr) return;
   doubt->second.answers.erase(asked->number);
@@ -94,6 +95,39 @@ void RepairChecks::asked_for_repair(const Node& node, const Node* asked,
   }
 }
 
+void RepairChecks::follow_grace(const Node& node, const Node& asked, const repair::Answer* answer) {
+  // The round in which the grace period ends, the one that decides, and one to spare.
+  constexpr int kMostRounds = 3;
+  Help& help = help_.at(node.number);
+  const repair::Damage& damage = node.repair->damage();
+  const Instant now = node.clock.at(world_.now());
+  if (!help.first_asked && damage.holdings.members) {
+    for (const raft::Member& member : damage.holdings.members->members) {
+      if (member.id != node.id && !member.is_unnamed()) help.unheard.insert(member.id);
+    }
+  }
+  help.first_asked = help.first_asked.value_or(now);
+  help.knows_of_loss |= damage.damaged_commit || (damage.fetched && damage.fetched->acknowledged >
+                                                                        damage.doubted_end->index);
+  if (answer != nullptr) {
+    help.unheard.erase(asked.id);
+    help.knows_of_loss |= answer->snapshot || answer->acknowledged > damage.doubted_end->index;
+    return;
+  }
+  if (help.knows_of_loss || now - *help.first_asked < world_.setup().torn_commit_grace) return;
+  check_timely(++help.silences_after_grace[asked.number] <= kMostRounds, "waits-for-grace-period",
+               [&] { return node.id.name() + " still waits for " + asked.id.name(); });
+}
+
+void RepairChecks::check_heard_all(const Node& node, const repair::Doubt::Finding& finding) const {
+  const Help& help = help_.at(node.number);
+  if (finding.timed_out || finding.fetched > 0 || help.by_leader || help.knows_of_loss) return;
+  check(help.unheard.empty(), "waits-for-grace-period", [&] {
+    return node.id.name() + " drops its last commit without an answer from " +
+           help.unheard.begin()->name();
+  });
+}
+
 void RepairChecks::took_repair_answer(const Node& node) {
   const auto doubt = doubts_.find(node.number);
   if (doubt != doubts_.end())
@@ -108,6 +142,7 @@ void RepairChecks::repaired(const Node& node, const repair::Outcome& outcome) {
   const auto* mended = std::get_if<repair::Mended>(&outcome);
   check(mended == nullptr || mended->doubt || node.disk->image().stable.hard_state.log_end_unknown,
         "keeps-acknowledged-entries", node.id.name() + " does not doubt its incomplete commit");
+  if (mended != nullptr && mended->doubt) check_heard_all(node, *mended->doubt);
   if (!doubt->second.lost.empty() || node.disk->hole() != raft::Index() ||
       node.disk->dropped() != raft::Index())
     return;

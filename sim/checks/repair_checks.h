@@ -63,10 +63,17 @@ class RepairChecks final : public Witness {
     // The nodes that have offered a snapshot for its current hole.
     std::set<std::size_t> offers{};
     raft::LogPosition tail_end{};  // the latest end that it has found for an incomplete commit
+    // For such a commit:
+    std::optional<Instant> first_asked{};  // on the node's clock
+    bool knows_of_loss = false;  // of a damaged commit, an acknowledged entry or a snapshot
+    std::set<raft::ServerId> unheard{};
+    std::map<std::size_t, int> silences_after_grace{};  // by node
   };
 
   void follow_help(const Node& node, const Node* asked, const repair::Question& question,
                    const repair::Answer* answer);
+  void follow_grace(const Node& node, const Node& asked, const repair::Answer* answer);
+  void check_heard_all(const Node& node, const repair::Doubt::Finding& finding) const;
   void check_gives_up_last(const Node& node) const;
   bool grace_is_over(const Node& node, const Doubt& doubt) const;
   void check_no_holder(const Node& node, const Doubt& doubt, raft::LogPosition lost) const;

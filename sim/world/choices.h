@@ -46,6 +46,7 @@ enum class Stream : std::uint8_t {
   kWallClocks,
   kBlockages,
   kStops,
+  kLastMoments,
   kCount,
 };
 

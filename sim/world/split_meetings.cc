@@ -52,14 +52,15 @@ const Node* SplitMeetings::reached_at(const Node& node, const std::string& addre
   return answers ? &*other : nullptr;
 }
 
+bool SplitMeetings::can_know(const Node& node, const Node& successor) const {
+  const raft::Raft& raft = node.replica->raft();
+  return !raft.state().removed && reached_at(node, successor.address) == &successor &&
+         lists(raft.log().configuration(), successor.address) &&
+         lists(raft.log().configuration_at(raft.commit_index()).configuration, successor.address);
+}
+
 void SplitMeetings::check_yields(Node& node, const Node& successor) {
-  const auto can_know = [&] {
-    const raft::Raft& raft = node.replica->raft();
-    return !raft.state().removed && reached_at(node, successor.address) == &successor &&
-           lists(raft.log().configuration(), successor.address) &&
-           lists(raft.log().configuration_at(raft.commit_index()).configuration, successor.address);
-  };
-  if (!node.up() || node.paused || !can_know()) {
+  if (!node.up() || node.paused || !can_know(node, successor)) {
     node.meets_since.erase(successor.number);
     return;
   }
@@ -80,7 +81,11 @@ void SplitMeetings::ask(Node& node) {
     const Node* asked = reached_at(node, address);
     const SplitWatch::Finding finding =
         node.split.replied(own, address, asked != nullptr ? standing_of(*asked) : std::nullopt);
-    if (!std::holds_alternative<SplitWatch::Yield>(finding)) continue;
+    const bool yields = std::holds_alternative<SplitWatch::Yield>(finding);
+    const bool is_successor = asked != nullptr && asked->successor && !asked->disk;
+    check(yields || !is_successor || !can_know(node, *asked), "old-cluster-yields",
+          [&] { return node.id.name() + " ignores the new cluster at " + address; });
+    if (!yields) continue;
     state_.note(node, "yields to the new cluster at " + address);
     node.has_yielded = true;
     stop_(node);

@@ -24,6 +24,8 @@ class SplitMeetings {
 
  private:
   void tick(Node& successor, raft::ClusterId id, Instant ends);
+  // Returns whether the node lists the successor as a member, and reaches it.
+  bool can_know(const Node& node, const Node& successor) const;
   void check_yields(Node& node, const Node& successor);
   void ask(Node& node);
   void undo();

@@ -17,9 +17,10 @@ namespace {
 
 class TakeoverRun {
  public:
-  explicit TakeoverRun(WorldState& state) : state_(state) {}
+  TakeoverRun(WorldState& state, Choices& choices) : state_(state), choices_(choices) {}
 
   TakeoverPlan run() {
+    state_.count(FaultCounts::kTakeovers);
     const std::uint64_t round = 40 * machines_.size() * machines_.size();
     draw(3) == 0 ? etcd_.stop_cleanly() : start_etcd();
     for (std::uint64_t left = draw(10 * round); left > 0; --left) {
@@ -62,7 +63,7 @@ class TakeoverRun {
     std::optional<Result<Standing>> reply{};
   };
 
-  std::uint64_t draw(std::uint64_t bound) { return state_.choices.below(bound, Stream::kStarts); }
+  std::uint64_t draw(std::uint64_t bound) { return choices_.below(bound, Stream::kStarts); }
   const Node& node_of(const Machine& machine) const {
     return state_.nodes[&machine - machines_.data()];
   }
@@ -199,7 +200,8 @@ class TakeoverRun {
   }
 
   WorldState& state_;
-  OldEtcd etcd_{state_.setup.nodes, state_.choices};
+  Choices& choices_;
+  OldEtcd etcd_{state_.setup.nodes, choices_};
   std::vector<Machine> machines_ = std::vector<Machine>(state_.setup.nodes);
   std::deque<Call> calls_;
   Instant now_{};
@@ -211,8 +213,11 @@ class TakeoverRun {
 }  // namespace
 
 TakeoverPlan run_takeover(WorldState& state) {
-  state.count(FaultCounts::kTakeovers);
-  return TakeoverRun(state).run();
+  // A takeover costs much less than the run after it, so some more are tried and then discarded.
+  constexpr int kTrials = 15;
+  Choices choices(~state.setup.seed);
+  for (int trial = 0; trial < kTrials; ++trial) TakeoverRun(state, choices).run();
+  return TakeoverRun(state, state.choices).run();
 }
 
 }  // namespace anchor::sim

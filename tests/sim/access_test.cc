@@ -33,7 +33,7 @@ TEST(AccessControl, ProfileReachesEachCaseAndAllowsMostRequests) {
 void remove_user_during_writes(std::uint64_t seed) {
   Driver driver(
       {.seed = seed, .nodes = 5, .background = {.duplicate_ppm = 50'000, .delay_most = 5ms}});
-  driver.world().start();
+  driver.start();
   driver.run_until(Instant(3s));
   for (const kv::Command& command : kv::access_setup()) {
     driver.perform(Request{.body = command, .caller = command.caller});
