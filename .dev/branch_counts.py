@@ -43,10 +43,10 @@ def count_outcomes(file: dict[str, Any]) -> Counter[Outcome]:
     return counts
 
 
-def read_counts(program: Path, raw: Path) -> Counter[Outcome]:
-    """Returns all outcomes in `program`, also those that the run with the file `raw` never had."""
-    merged = raw.with_suffix(".merged")
-    subprocess.run(["llvm-profdata-22", "merge", raw, "-o", merged], check=True)
+def read_counts(program: Path, *raw: Path) -> Counter[Outcome]:
+    """Returns all outcomes in `program`, also those that the runs with these files never had."""
+    merged = raw[0].with_suffix(".merged")
+    subprocess.run(["llvm-profdata-22", "merge", *raw, "-o", merged], check=True)
     command = ["llvm-cov-22", "export", "--skip-functions", "--skip-expansions"]
     command += [f"--instr-profile={merged}", f"--compilation-dir={ROOT}"]
     exported = subprocess.check_output([*command, program, ROOT / "core"])
@@ -57,4 +57,4 @@ def read_counts(program: Path, raw: Path) -> Counter[Outcome]:
 
 
 def counts_of_simulator(build: Path) -> Counter[Outcome]:
-    return read_counts(build / "anchor-sim", build / "counts/simulator.raw")
+    return read_counts(build / "anchor-sim", *build.glob("counts/simulator-*.raw"))

@@ -20,13 +20,13 @@ simulate_profiles() {
 
 # The seeds on which the ceilings of the excuses and the branches that are never taken are checked.
 # While branches are counted, they take about ten minutes of processor time.
-readonly fixed_seeds=(--profile all --seeds 1..1000 --events 20000)
+readonly fixed_seeds=1000 fixed_runs=(swarm --profile all --events 20000)
 
-# count_branches ARGUMENT...: runs the simulator, and leaves its counts in build-branches/counts/.
+# count_branches NAME ARGUMENT...: runs the simulator, and adds a file to build-branches/counts/.
 count_branches() {
-  rm -rf build-branches/counts
   # With %c the counters live in the file, so those of the swarm's child processes are kept too.
-  LLVM_PROFILE_FILE=build-branches/counts/simulator.%craw build-branches/anchor-sim "$@" >&2
+  LLVM_PROFILE_FILE=build-branches/counts/simulator-$1.%craw \
+    build-branches/anchor-sim "${@:2}" >&2
 }
 
 # report_branches [ARGUMENTS]: prints the branches that a search with these arguments rarely takes.
@@ -35,18 +35,30 @@ report_branches() {
   local command
   command=$(search_command "$@")
   [[ $command == swarm || $* == *--traces* ]] || set -- "$@" --traces build/findings
-  count_branches "$command" "$@"
+  rm -rf build-branches/counts
+  count_branches search "$command" "$@"
   $python .dev/rare_branches.py build-branches
 }
 
 check_branches() {
   build branches anchor-sim tests_core
-  count_branches swarm "${fixed_seeds[@]}"
+  rm -rf build-branches/counts
+  # Jobs that share a file lose some counts. Other counts are differences, so a branch that is never
+  # taken would then seem taken.
+  local parts part seeds pids=() pid failed=0
+  parts=$(nproc)
+  for ((part = 0; part < parts; part++)); do
+    seeds=$((fixed_seeds * part / parts + 1))..$((fixed_seeds * (part + 1) / parts))
+    count_branches "$part" "${fixed_runs[@]}" --seeds "$seeds" --jobs 1 &
+    pids+=($!)
+  done
+  for pid in "${pids[@]}"; do wait "$pid" || failed=$?; done
+  ((failed == 0)) || return "$failed"
   $python .dev/untaken_branches.py build-branches tests/sim/untaken_branches.txt
 }
 
 check_excuses() {
-  cmd_sim swarm "${fixed_seeds[@]}" --ceilings
+  cmd_sim "${fixed_runs[@]}" --seeds "1..$fixed_seeds" --ceilings
 }
 
 # search_command [ARGUMENT...]: given seeds are only run, and new ones are also explored.
