@@ -63,15 +63,7 @@ void FaultInjector::start() {
   repeat(faults_.rots, [this] { rot(); });
   repeat(faults_.torn_commits, [this] { tear_commits(); });
   repeat(faults_.forced_starts, [this] { force(); });
-  repeat(faults_.copies, [this] {
-    const Server server{draw(driver_.size())};
-    driver_.perform(CopyDisk{server});
-    // The copy's start then has the same boot number as this one.
-    if (draw(3) == 0) driver_.perform(Crash{.server = server, .down = 1ms});
-    driver_.after(up_to(faults_.copies.longest), [this] {
-      driver_.perform(StartCopy{draw(2) == 0, up_to(faults_.copies.longest)});
-    });
-  });
+  repeat(faults_.copies, [this] { copy_disk(); });
   repeat(faults_.clones,
          [this] { driver_.perform(Clone{any_node(), up_to(faults_.clones.longest)}); });
   repeat(faults_.clock_jumps,
@@ -417,6 +409,16 @@ void FaultInjector::force() {
     if (node.up() || !node.disk) return;
     set_flag(false);
     driver_.perform(Restart{server});
+  });
+}
+
+void FaultInjector::copy_disk() {
+  const Server server{draw(driver_.size())};
+  driver_.perform(CopyDisk{server});
+  // The copy's start then has the same boot number as this one.
+  if (draw(3) == 0) driver_.perform(Crash{.server = server, .down = 1ms});
+  driver_.after(up_to(faults_.copies.longest), [this] {
+    driver_.perform(StartCopy{draw(2) == 0, up_to(faults_.copies.longest)});
   });
 }
 

@@ -51,6 +51,7 @@ class FaultInjector {
   void tear_without_leader();
   void lose_power_twice();
   void force();
+  void copy_disk();
   void vanish();
   OwnLimits any_limits();
   void configure(std::size_t node);
