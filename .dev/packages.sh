@@ -68,7 +68,8 @@ install_missing() {
 # require_version NAME OLDEST PROGRAM: for the tools of which Debian's packages are too old.
 require_version() {
   local version
-  version=$("$3" --version 2>/dev/null | grep -m 1 -oE '[0-9]+(\.[0-9]+)+') ||
+  # In a pipe, the program would be ended when grep has its line.
+  version=$(grep -m 1 -oE '[0-9]+(\.[0-9]+)+' <<<"$("$3" --version 2>/dev/null)") ||
     fail "$3 is missing; install $1 $2 or later"
   printf '%s\n' "$2" "$version" | sort --version-sort --check=quiet ||
     fail "$3 is version $version; install $1 $2 or later, and put it first in PATH"

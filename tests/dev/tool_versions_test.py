@@ -9,7 +9,7 @@ require_version Tool 4.4 ./tool
 
 class ToolVersions(ScratchCase):
     def require(self, printed, code):
-        self.write("tool", f"#!/bin/sh\necho '{printed}'\necho 'Copyright 1.0'\n")
+        self.write("tool", f"#!/bin/sh\necho '{printed}'\nsleep 0.1\necho 'Copyright 1.0'\n")
         (self.root / "tool").chmod(0o755)
         return self.call("bash", "-euo", "pipefail", "-c", REQUIRE, code=code)
 
