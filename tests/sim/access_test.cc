@@ -13,7 +13,9 @@ namespace {
 TEST(AccessControl, ProfileReachesEachCaseAndAllowsMostRequests) {
   AccessCounts counts;
   EtcdCounts etcd;
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+  // Few runs begin at a level without access control.
+  const auto lacks_case = [&] { return counts.of[AccessCounts::kLevelRefused] == 0; };
+  for (std::uint64_t seed = 1; seed <= (lacks_case() ? 100 : 20); ++seed) {
     const auto result = simulate({.seed = seed, .time = 8s, .profile = find_profile("access")});
     EXPECT_FALSE(result.violation) << seed << " " << result.violation->invariant;
     counts.add(result.access);
