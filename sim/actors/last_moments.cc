@@ -2,8 +2,8 @@
 
 #include <string>
 #include <utility>
-#include <variant>
 
+#include "core/etcd/backend.h"
 #include "core/replica/deadlines.h"
 
 namespace anchor::sim {
@@ -14,8 +14,7 @@ constexpr Duration kPauseAfterFailure = 500ms;
 
 template <typename Result>
 const Result* applied_as(const Outcome* outcome) {
-  const auto* applied = std::get_if<WriteApplied>(outcome);
-  return applied != nullptr ? std::get_if<Result>(&applied->result) : nullptr;
+  return outcome != nullptr ? etcd::result_in<Result>(*outcome) : nullptr;
 }
 
 }  // namespace

@@ -2,8 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <set>
-#include <string>
 
 #include "sim/actors/workload.h"
 
@@ -33,9 +31,8 @@ std::size_t former_leader(const Driver& driver, std::size_t first) {
 void await_free_locks(Driver& driver) {
   for (Duration waited{}; waited < 2 * ExpiryChecks::kTimeToLeave; waited += 1s) {
     const auto leader = driver.world().leader();
-    const std::set<std::string> excused = driver.checks().forsaken_locks(Servers::all());
     if (!leader ||
-        driver.checker().locks().blocked(driver.node(*leader).replica->store(), excused).empty())
+        driver.checks().blocked_lock(driver.node(*leader).replica->store(), Servers::all()).empty())
       return;
     driver.run_until(driver.now() + 1s);
   }

@@ -1,7 +1,6 @@
 #include "sim/actors/recovery_check.h"
 
 #include <algorithm>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -514,14 +513,16 @@ void RecoveryCheck::check_takes_write() {
 // theirs.
 void RecoveryCheck::check_locks_are_free() {
   if (setup_.damaged_states) return;
-  const std::set<std::string> forsaken = driver_.checks().forsaken_locks(core_members());
-  const auto blocked = [&](const std::set<std::string>& excused) {
+  const Servers members = core_members();
+  const auto blocked = [&] {
     core_leader();
-    return driver_.checker().locks().blocked(find_leader()->store(), excused);
+    return driver_.checks().blocked_lock(find_leader()->store(), members);
   };
-  wait_until([&] { return blocked(forsaken).empty(); }, 10s);
-  check_live(blocked(forsaken).empty(), "lock-stays-blocked", blocked(forsaken));
-  excuses_.note(Excuses::kForsakenLock, !blocked({}).empty());
+  wait_until([&] { return blocked().empty(); }, 10s);
+  const std::string name = blocked();
+  check_live(name.empty(), "lock-stays-blocked", name);
+  excuses_.note(Excuses::kForsakenLock,
+                !driver_.checker().locks().blocked(find_leader()->store(), {}).empty());
 }
 
 // Checks that idle sessions and leases end, now that no client writes. Those with a long TTL may

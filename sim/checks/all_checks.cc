@@ -204,37 +204,6 @@ void AllChecks::check_transfer(const Node& node, const Output& output) {
              node.id.name() + " transfers leadership for too long");
 }
 
-// A follower that has installed a snapshot needs the entries after it. Otherwise, on a slow link,
-// it would get one snapshot after another. Only damage lets the leader drop them.
-void AllChecks::check_kept_log(const Node& node, const std::vector<Input>& inputs,
-                               const Output& output) {
-  const raft::State& state = node.replica->raft().state();
-  const auto* leader = std::get_if<raft::Leader>(&node.replica->raft().role());
-  if (leader == nullptr || (output.persist && output.persist->rewrites_log)) return;
-  // A follower that had reached the newest snapshot needed no entries to be kept.
-  if (has_event<raft::SnapshotTaken>(output)) return;
-  for (const raft::Event& event : output.events) {
-    const auto* sent = std::get_if<raft::SnapshotSent>(&event);
-    const raft::Progress* progress =
-        sent != nullptr && sent->installed ? leader->follower(sent->follower) : nullptr;
-    if (progress == nullptr || !progress->replicating() ||
-        progress->backlog.progressed != state.now)
-      continue;
-    // The leader forgets what a follower has acknowledged before a restart.
-    const auto is_of_earlier_boot = [&](const Input& input) {
-      const auto* heard = std::get_if<PeerMessage>(&input);
-      return heard != nullptr && heard->message.from == progress->peer &&
-             heard->message.from_boot < progress->boot;
-    };
-    if (std::ranges::any_of(inputs, is_of_earlier_boot)) continue;
-    if (state.mending.unreadable() == raft::Index() && progress->match < state.log.base().index) {
-      violated(ExitCode::kLiveness, "log-follows-snapshot",
-               node.id.name() + " drops the entries after the snapshot that " +
-                   sent->follower.name() + " has installed");
-    }
-  }
-}
-
 // Checks that a server that distrusts its state answers no reads.
 void AllChecks::check_silence(const Node& node, const Output& output) const {
   const raft::State& state = node.replica->raft().state();
@@ -255,7 +224,6 @@ void AllChecks::stepped(const Node& node, const std::vector<Input>& inputs, cons
   checker_.set_time(world_.now());
   check_silence(node, output);
   check_transfer(node, output);
-  check_kept_log(node, inputs, output);
   check_stop_ends_no_lease(node, output);
   checker_.stepped(node.number, *node.replica, output, node.damaged);
   check_clocks(world_.nodes(), node, output, checker_, setup_, world_.now());
@@ -324,12 +292,12 @@ void AllChecks::etcd_event(const Node& node, const EtcdEvent& event) {
   layer->second.take(event, world_.now());
 }
 
-std::set<std::string> AllChecks::forsaken_locks(Servers nodes) const {
-  std::set<std::string> names = forsaken_;
+std::string AllChecks::blocked_lock(const kv::Store& store, Servers nodes) const {
+  std::set<std::string> forsaken = forsaken_;
   for (std::size_t node = 0; node < lines_.size(); ++node) {
-    if (!nodes.has(node)) names.insert(lines_[node].begin(), lines_[node].end());
+    if (!nodes.has(node)) forsaken.insert(lines_[node].begin(), lines_[node].end());
   }
-  return names;
+  return checker_.locks().blocked(store, forsaken);
 }
 
 void AllChecks::watch_read(const Node& node, const Watch& watch, const WatchRead& read) {

@@ -46,9 +46,9 @@ class AllChecks final : public Witness {
   // Returns the number of operations that KeyHistories has explained. Requires: finish() was
   // called.
   std::uint64_t searched_count() const { return searched_; }
-  // Returns the locks whose queues may hold entries that are deleted only when their leases end:
-  // the node that would have deleted them has crashed or is not among `nodes`.
-  std::set<std::string> forsaken_locks(Servers nodes) const;
+  // Returns the name of a lock that a departed client blocks in `store`, or nothing. Ignores a lock
+  // if the node that would have deleted the client's entry has crashed or is not among `nodes`.
+  std::string blocked_lock(const kv::Store& store, Servers nodes) const;
 
   void performing(const Action& action, RequestId first) override;
   void booted(const Node& node, const codec::StableState& stored) override;
@@ -67,8 +67,6 @@ class AllChecks final : public Witness {
 
  private:
   void check_transfer(const Node& node, const Output& output);
-  static void check_kept_log(const Node& node, const std::vector<Input>& inputs,
-                             const Output& output);
   void check_silence(const Node& node, const Output& output) const;
 
   const World& world_;

@@ -440,8 +440,9 @@ void ClusterChecker::check_acknowledged(std::size_t node, const raft::Raft& raft
   if (leader == nullptr) return;
   for (const auto& [id, progress] : leader->followers) {
     const DiskImage* disk = disk_of(progress.peer, progress.boot);
-    check(progress.match == raft::Index() || disk_of(progress.peer, {}) != nullptr,
-          "match-is-durable", [&] { return id.name() + " has never started"; });
+    check(
+        disk != nullptr || progress.match == raft::Index() || disk_of(progress.peer, {}) != nullptr,
+        "match-is-durable", [&] { return id.name() + " has never started"; });
     if (disk == nullptr || disk->stable.hard_state.term > raft.term()) continue;
     const std::optional<raft::Term> term = raft.log().term_at(progress.match);
     check(progress.match <= disk->last() && (!term || disk->holds({progress.match, *term})),

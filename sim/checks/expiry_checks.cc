@@ -89,11 +89,9 @@ void ExpiryChecks::check_locks(const Node& leader) {
     if (!lock_requests_[node.number].empty()) return;
     if (node.up() && has_had_time(disturbances_.quiet_since(node))) quiet.add(node.number);
   }
-  const auto blocked_by = [&](Servers servers) {
-    return checker_.locks().blocked(leader.replica->store(), checks_.forsaken_locks(servers));
-  };
-  if (blocked_by(Servers::all()).empty()) return lock_answered_.reset();
-  const std::string name = blocked_by(quiet);
+  const kv::Store& store = leader.replica->store();
+  if (checks_.blocked_lock(store, Servers::all()).empty()) return lock_answered_.reset();
+  const std::string name = checks_.blocked_lock(store, quiet);
   check_timely(name.empty(), "lock-stays-blocked", [&] { return "lock " + name; });
 }
 

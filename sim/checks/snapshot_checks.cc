@@ -14,6 +14,37 @@ bool is_one_of(const Input& input) {
   return (std::holds_alternative<Kinds>(input) || ...);
 }
 
+// A follower that has installed a snapshot needs the entries after it. Otherwise, on a slow link,
+// it would get one snapshot after another. Only damage lets the leader drop them.
+void check_log_after_install(const Node& node, const std::vector<Input>& inputs,
+                             const Output& output) {
+  const raft::State& state = node.replica->raft().state();
+  const raft::Leader* leader = node.replica->raft().leading();
+  if (output.persist && output.persist->rewrites_log) return;
+  // A follower that had reached the newest snapshot needed no entries to be kept.
+  if (has_event<raft::SnapshotTaken>(output)) return;
+  for (const raft::Event& event : output.events) {
+    const auto* sent = std::get_if<raft::SnapshotSent>(&event);
+    const raft::Progress* progress =
+        sent != nullptr && sent->installed ? leader->follower(sent->follower) : nullptr;
+    if (progress == nullptr || !progress->replicating() ||
+        progress->backlog.progressed != state.now)
+      continue;
+    // The leader forgets what a follower has acknowledged before a restart.
+    const auto is_of_earlier_boot = [&](const Input& input) {
+      const auto* heard = std::get_if<PeerMessage>(&input);
+      return heard != nullptr && heard->message.from == progress->peer &&
+             heard->message.from_boot < progress->boot;
+    };
+    if (std::ranges::any_of(inputs, is_of_earlier_boot)) continue;
+    if (state.mending.unreadable() == raft::Index() && progress->match < state.log.base().index) {
+      violated(ExitCode::kLiveness, "log-follows-snapshot",
+               node.id.name() + " drops the entries after the snapshot that " +
+                   sent->follower.name() + " has installed");
+    }
+  }
+}
+
 }  // namespace
 
 void SnapshotChecks::stepped(const Node& node, const std::vector<Input>& inputs,
@@ -21,6 +52,7 @@ void SnapshotChecks::stepped(const Node& node, const std::vector<Input>& inputs,
   if (node.is_copy) return;
   Transfers& transfers = transfers_[node.number];
   if (!node.leads() || has_event<raft::BecameLeader>(output)) return transfers.clear();
+  check_log_after_install(node, inputs, output);
   if (has_event<raft::LogCompacted>(output)) check_log(node, inputs, transfers);
   for (const raft::Event& event : output.events) {
     if (const auto* sent = std::get_if<raft::SnapshotSent>(&event)) transfers.erase(sent->follower);
