@@ -87,8 +87,9 @@ void SnapshotSchedule::installed(const kv::Store& store) {
 // A leader delays writes at half of the limit. That leaves room for the entries that arrive while
 // the snapshot is saved. The older snapshot goes first, so that the disk never holds three.
 void SnapshotSchedule::set_limits(ReplicaState& replica) {
-  // Without snapshots the log cannot be cut, and the raise must find room in it.
-  if (replica.awaits_raise()) return replica.raft.set_extra_log_bytes(UINT64_MAX / 4);
+  // Without snapshots the log cannot be cut, and the raise or a verdict must find room in it.
+  if (replica.awaits_raise() || replica.raft.state().trust.no_majority())
+    return replica.raft.set_extra_log_bytes(UINT64_MAX / 4);
   if (!has_long_log(replica)) return replica.raft.set_extra_log_bytes(0);
   largest_bytes_ = std::max(largest_bytes_, replica.store.snapshot_bytes());
   replica.raft.set_extra_log_bytes(std::min(largest_bytes_, replica.options.long_log_bytes) / 2 *
