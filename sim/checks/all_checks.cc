@@ -21,13 +21,14 @@ void check_lost_snapshot_would_show(const Node& node) {
   check(image.commit_index >= image.base, "lost-snapshot-shows", node.id.name());
 }
 
-// The commands of a leader's term that it stores in a step are those that it has just proposed.
-void check_stop_ends_no_lease(const Node& node, const Output& output) {
-  if (!node.stopping || !node.leads() || !output.persist || output.persist->rewrites_log) return;
+// `end` is where the node's log ended when it was told of the stop.
+void check_stop_ends_no_lease(const Node& node, raft::LogPosition end, const Output& output) {
+  if (!node.leads() || !output.persist || output.persist->rewrites_log) return;
   const raft::Term term = node.replica->raft().term();
   for (const raft::Entry& entry : output.persist->entries) {
     const auto* encoded = std::get_if<raft::Command>(&entry.payload);
     if (encoded == nullptr || entry.term != term) continue;
+    if (raft::at_least_as_up_to_date(end, {entry.index, entry.term})) continue;
     const auto command = kv::command_to_apply(encoded->payload, term.value());
     const bool expires = command && (std::holds_alternative<kv::ExpireLeases>(command->body) ||
                                      std::holds_alternative<kv::ExpireSessions>(command->body));
@@ -136,6 +137,7 @@ void AllChecks::stopped(const Node& node) {
   std::multiset<std::string>& lines = lines_[node.number];
   forsaken_.insert(lines.begin(), lines.end());
   lines.clear();
+  ends_at_stop_.erase(node.number);
   etcd_layers_.erase(node.number);
 }
 
@@ -177,8 +179,11 @@ void AllChecks::repaired(const Node& node, const repair::Outcome& outcome) {
         node.id.name() + " refuses to start: " + std::get<repair::Refused>(outcome).reason);
 }
 
-void AllChecks::stepping(const Node& node, const std::vector<Input>& /*inputs*/) {
+void AllChecks::stepping(const Node& node, const std::vector<Input>& inputs) {
   served_before_step_ = node.replica->serves();
+  const auto is_stop = [](const Input& input) { return std::holds_alternative<Stopping>(input); };
+  if (std::ranges::any_of(inputs, is_stop))
+    ends_at_stop_.try_emplace(node.number, node.replica->raft().log().last());
 }
 
 // A leader takes no writes during a transfer. The next fault would mostly hide one without an end.
@@ -224,7 +229,8 @@ void AllChecks::stepped(const Node& node, const std::vector<Input>& inputs, cons
   checker_.set_time(world_.now());
   check_silence(node, output);
   check_transfer(node, output);
-  check_stop_ends_no_lease(node, output);
+  if (const auto end = ends_at_stop_.find(node.number); end != ends_at_stop_.end())
+    check_stop_ends_no_lease(node, end->second, output);
   checker_.stepped(node.number, *node.replica, output, node.damaged);
   check_clocks(world_.nodes(), node, output, checker_, setup_, world_.now());
   excuses_.note(Excuses::kAfterClockJump, setup_.clock_jumps);

@@ -86,7 +86,8 @@ class AllChecks final : public Witness {
   std::map<std::size_t, EtcdLayerChecks> etcd_layers_;  // by node
   std::uint64_t searched_ = 0;
   std::map<RequestId, OperationId> operations_;
-  std::map<std::size_t, Instant> transfers_began_;  // by node, on its own clock
+  std::map<std::size_t, Instant> transfers_began_;         // by node, on its own clock
+  std::map<std::size_t, raft::LogPosition> ends_at_stop_;  // of the logs, by stopping node
   bool served_before_step_ = false;
   // By node: the locks that clients requested from its process, without a known outcome.
   std::vector<std::multiset<std::string>> lines_;

@@ -103,14 +103,18 @@ void ServiceChecks::check_requests(const Node& node, Instant quiet) {
 // --- The periodic checks ------------------------------------------------------------------------
 
 void ServiceChecks::stepped(const Node& node, const std::vector<Input>& inputs,
-                            const Output& /*output*/) {
+                            const Output& output) {
   if (node.is_copy) return;
   note_crowding(node);
   Duties& duties = servers_[node.number];
   const auto asks_for_purge = [](const Input& input) {
     return std::holds_alternative<PurgeAsked>(input);
   };
-  if (std::ranges::any_of(inputs, asks_for_purge) && duties.served && node.replica->serves())
+  // A start takes the first record for the log's base. The server's new database leaves it out.
+  const bool was_cut = node.replica->raft().log().base().index >= duties.applied &&
+                       !has_event<raft::LogCompacted>(output);
+  if (std::ranges::any_of(inputs, asks_for_purge) && duties.served && node.replica->serves() &&
+      !was_cut)
     duties.purged = {world_.now(), duties.applied};
   duties.applied = node.replica->applied_index();
   duties.served = node.replica->serves();
