@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "core/base/text.h"
 #include "sim/world/violation.h"
 
 namespace anchor::sim {
@@ -119,8 +120,11 @@ void RepairChecks::follow_grace(const Node& node, const Node& asked, const repai
                [&] { return node.id.name() + " still waits for " + asked.id.name(); });
 }
 
-void RepairChecks::check_heard_all(const Node& node, const repair::Doubt::Finding& finding) const {
+void RepairChecks::check_has_waited(const Node& node, const repair::Doubt::Finding& finding) const {
   const Help& help = help_.at(node.number);
+  const Duration waited = node.clock.at(world_.now()) - doubts_.at(node.number).began;
+  check(!finding.timed_out || waited >= world_.setup().torn_commit_grace, "waits-for-grace-period",
+        [&] { return node.id.name() + " stops waiting after " + duration_text(waited); });
   if (finding.timed_out || finding.fetched > 0 || help.by_leader || help.knows_of_loss) return;
   check(help.unheard.empty(), "waits-for-grace-period", [&] {
     return node.id.name() + " drops its last commit without an answer from " +
@@ -142,7 +146,7 @@ void RepairChecks::repaired(const Node& node, const repair::Outcome& outcome) {
   const auto* mended = std::get_if<repair::Mended>(&outcome);
   check(mended == nullptr || mended->doubt || node.disk->image().stable.hard_state.log_end_unknown,
         "keeps-acknowledged-entries", node.id.name() + " does not doubt its incomplete commit");
-  if (mended != nullptr && mended->doubt) check_heard_all(node, *mended->doubt);
+  if (mended != nullptr && mended->doubt) check_has_waited(node, *mended->doubt);
   if (!doubt->second.lost.empty() || node.disk->hole() != raft::Index() ||
       node.disk->dropped() != raft::Index())
     return;

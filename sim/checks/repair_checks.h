@@ -73,7 +73,7 @@ class RepairChecks final : public Witness {
   void follow_help(const Node& node, const Node* asked, const repair::Question& question,
                    const repair::Answer* answer);
   void follow_grace(const Node& node, const Node& asked, const repair::Answer* answer);
-  void check_heard_all(const Node& node, const repair::Doubt::Finding& finding) const;
+  void check_has_waited(const Node& node, const repair::Doubt::Finding& finding) const;
   void check_gives_up_last(const Node& node) const;
   bool grace_is_over(const Node& node, const Doubt& doubt) const;
   void check_no_holder(const Node& node, const Doubt& doubt, raft::LogPosition lost) const;
