@@ -58,10 +58,10 @@ class LastTime final : public Witness {
 
 }  // namespace
 
-// These steps take about a hundredth of a second, and much less than the limit with any sanitizer.
+// These steps take a few milliseconds, and much less than the limit with any sanitizer.
 void watch_for_hang(std::uint64_t steps) {
-  constexpr std::uint64_t kSteps = 1024;
-  if (steps % kSteps == 0) limit_processor_time(60s);
+  constexpr std::uint64_t kSteps = 256;
+  if (steps % kSteps == 0) limit_processor_time(10s);
 }
 
 void stop_watching_for_hang() {
