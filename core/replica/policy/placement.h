@@ -26,7 +26,7 @@ namespace anchor {
 // Move, and only carry_out() starts a transfer.
 class Placement {
  public:
-  // For this long, only a wrong state or a stalled disk overrides an operator's transfer.
+  // For this long, an operator's transfer ends only if the disk stalls or this server cannot lead.
   static constexpr Duration kOperatorsChoiceLasts = std::chrono::hours(1);
   // The rests of this server. A machine that stays slow is soon left alone for good. A rest
   // doubles only after the last one has passed, so it cannot overflow.
