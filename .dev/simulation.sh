@@ -23,10 +23,12 @@ simulate_profiles() {
 readonly fixed_seeds=1000 fixed_runs=(swarm --profile all --events 20000)
 
 # count_branches NAME ARGUMENT...: runs the simulator, and adds a file to build-branches/counts/.
+# Jobs that share a file lose some counts. Other counts are differences, so a branch that is never
+# taken would then seem taken.
 count_branches() {
   # With %c the counters live in the file, so those of the swarm's child processes are kept too.
   LLVM_PROFILE_FILE=build-branches/counts/simulator-$1.%craw \
-    build-branches/anchor-sim "${@:2}" >&2
+    build-branches/anchor-sim "${@:2}" --jobs 1 >&2
 }
 
 # report_branches [ARGUMENTS]: prints the branches that a search with these arguments rarely takes.
@@ -43,13 +45,11 @@ report_branches() {
 check_branches() {
   build branches anchor-sim tests_core
   rm -rf build-branches/counts
-  # Jobs that share a file lose some counts. Other counts are differences, so a branch that is never
-  # taken would then seem taken.
   local parts part seeds pids=() pid failed=0
   parts=$(nproc)
   for ((part = 0; part < parts; part++)); do
     seeds=$((fixed_seeds * part / parts + 1))..$((fixed_seeds * (part + 1) / parts))
-    count_branches "$part" "${fixed_runs[@]}" --seeds "$seeds" --jobs 1 &
+    count_branches "$part" "${fixed_runs[@]}" --seeds "$seeds" &
     pids+=($!)
   done
   for pid in "${pids[@]}"; do wait "$pid" || failed=$?; done
