@@ -187,7 +187,12 @@ void RecoveryCheck::check_serves() {
                  ", then without a new fault " + still.state().self.id.name() + " in term " +
                  std::to_string(still.term().value()));
   workload_.stop();
-  wait_until([&] { return workload_.idle() && settled() && takes_writes(); }, 10s);
+  // The leader keeps its log for a server outside the core that slowly catches up after a snapshot.
+  raft::Index base;
+  do {
+    base = core_leader().log().base().index;
+    wait_until([&] { return workload_.idle() && settled() && takes_writes(); }, 10s);
+  } while (!takes_writes() && core_leader().log().base().index > base);
   check_live(workload_.idle(), "every-request-answered", "a request was not answered");
   excuses_.add(Excuses::kDelayedWrite, {workload_.slowed(), workload_.demanded()});
   check_live(workload_.demanded() > workload_.slowed() && workload_.unserved() == 0,
