@@ -61,6 +61,7 @@ class RecoveryCheck {
   bool settled() const;
   bool is_wrong(const Node& node) const;
   bool check_states_heal();
+  bool keeps_log_for_outsider() const;
   bool takes_writes() const;
   const Replica* find_leader() const;
   const raft::Raft& core_leader() const;
@@ -187,13 +188,9 @@ void RecoveryCheck::check_serves() {
                  ", then without a new fault " + still.state().self.id.name() + " in term " +
                  std::to_string(still.term().value()));
   workload_.stop();
-  // The leader keeps its log for a server outside the core that slowly catches up after a snapshot.
-  raft::Index base;
-  do {
-    base = core_leader().log().base().index;
-    wait_until([&] { return workload_.idle() && settled() && takes_writes(); }, 10s);
-  } while (!takes_writes() && core_leader().log().base().index > base);
+  wait_until([&] { return workload_.idle() && settled() && takes_writes(); }, 10s);
   check_live(workload_.idle(), "every-request-answered", "a request was not answered");
+  wait_until([&] { return takes_writes() || !keeps_log_for_outsider(); }, 120s);
   excuses_.add(Excuses::kDelayedWrite, {workload_.slowed(), workload_.demanded()});
   check_live(workload_.demanded() > workload_.slowed() && workload_.unserved() == 0,
              "healthy-core-serves",
@@ -290,6 +287,14 @@ bool RecoveryCheck::check_states_heal() {
   violated(
       ExitCode::kLiveness, "wrong-state-is-replaced",
       unhealed->id.name() + " has a wrong state or does not serve, although a majority is right");
+}
+
+// A server outside the core may catch up slowly after a snapshot, and the leader waits for it.
+bool RecoveryCheck::keeps_log_for_outsider() const {
+  return std::ranges::any_of(core_leader().leading()->followers, [&](const auto& follower) {
+    const auto& kept = follower.second.backlog.kept_log;
+    return kept && kept->sent_snapshot && !core_.has(number_of(follower.first));
+  });
 }
 
 // Returns whether the leader's log is so short that writes are not delayed.
