@@ -11,19 +11,22 @@ import (
 type watchStream struct {
 	client
 	pb.Watch_WatchClient
+	// As in etcd, a new watch gets its first periodic notice at any time.
+	expectsNotices bool
 }
 
 func (c client) watchStream() watchStream {
 	c.t.Helper()
 	stream, err := pb.NewWatchClient(c.conn).Watch(c.ctx)
 	check(c.t, err)
-	return watchStream{c, stream}
+	return watchStream{client: c, Watch_WatchClient: stream}
 }
 
 // Opens a stream with one watch, and reads the answer to its creation.
 func (c client) watch(request *pb.WatchCreateRequest) watchStream {
 	c.t.Helper()
 	s := c.watchStream()
+	s.expectsNotices = request.ProgressNotify
 	s.create(request)
 	return s
 }
@@ -71,13 +74,15 @@ func (s watchStream) create(request *pb.WatchCreateRequest) *pb.WatchResponse {
 	return answer
 }
 
-// Reads messages until they had `count` events. Each message must have events.
+// Reads messages until they had `count` events. Each message must have events, or be a notice
+// that the watch has asked for.
 func (s watchStream) events(count int) []*mvccpb.Event {
 	s.t.Helper()
 	var events []*mvccpb.Event
 	for len(events) < count {
 		answer := s.next()
-		if len(answer.Events) == 0 {
+		isNotice := s.expectsNotices && !answer.Created && !answer.Canceled
+		if len(answer.Events) == 0 && !isNotice {
 			s.t.Fatalf("after %d of %d events: %s", len(events), count, describe(answer))
 		}
 		events = append(events, answer.Events...)
