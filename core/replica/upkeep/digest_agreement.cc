@@ -106,7 +106,9 @@ std::optional<kv::JudgeDigest> DigestAgreement::take_verdict(
     leading_->patience_ends.reset();
     return std::nullopt;
   }
-  if (!leading_->patience_ends) leading_->patience_ends = now + patience_ + leading_->slowness;
+  // A wrong state is served meanwhile, so the wait shrinks when the voters become faster again.
+  const Instant ends = now + patience_ + leading_->slowness;
+  leading_->patience_ends = std::min(leading_->patience_ends.value_or(ends), ends);
   if (possible && now < *leading_->patience_ends) return std::nullopt;
   return judged(std::nullopt);
 }
