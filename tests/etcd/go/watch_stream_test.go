@@ -75,14 +75,17 @@ func (s watchStream) create(request *pb.WatchCreateRequest) *pb.WatchResponse {
 }
 
 // Reads messages until they had `count` events. Each message must have events, or be a notice
-// that the watch has asked for.
+// that the watch has asked for and that overtakes no event.
 func (s watchStream) events(count int) []*mvccpb.Event {
 	s.t.Helper()
 	var events []*mvccpb.Event
+	var noticed int64
 	for len(events) < count {
 		answer := s.next()
-		isNotice := s.expectsNotices && !answer.Created && !answer.Canceled
-		if len(answer.Events) == 0 && !isNotice {
+		isEmpty := len(answer.Events) == 0
+		if isEmpty && s.expectsNotices && !answer.Created && !answer.Canceled {
+			noticed = answer.Header.Revision
+		} else if isEmpty || answer.Events[0].Kv.ModRevision <= noticed {
 			s.t.Fatalf("after %d of %d events: %s", len(events), count, describe(answer))
 		}
 		events = append(events, answer.Events...)
