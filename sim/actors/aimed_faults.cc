@@ -20,12 +20,13 @@ bool is_a_moment(const raft::Event& event) {
 }  // namespace
 
 void AimedFaults::start() {
-  if (mix_.aimed_percent != 0) driver_.world().add_witness(*this);
+  if (mix_.aimed_percent != 0 || mix_.faults.torn_commits.every != Duration{})
+    driver_.world().add_witness(*this);
 }
 
 void AimedFaults::stepped(const Node& node, const std::vector<Input>& /*inputs*/,
                           const Output& output) {
-  if (stopped_ || node.is_copy) return;
+  if (stopped_ || node.is_copy || mix_.aimed_percent == 0) return;
   const bool truncates = output.persist && output.persist->truncate_from;
   const bool begins_receiving =
       !output.snapshot_parts.empty() && output.snapshot_parts[0].offset == 0;
@@ -48,6 +49,19 @@ void AimedFaults::stepped(const Node& node, const std::vector<Input>& /*inputs*/
                          .lasts = mix_.raft.election_timeout};
     driver_.after(0us, [this, loss] { driver_.perform(loss); });
   }
+}
+
+void AimedFaults::asked_for_repair(const Node& node, const Node* /*asked*/,
+                                   const repair::Question& question, const repair::Answer* answer) {
+  fetches_[node.number] = question.tail && answer != nullptr && !answer->entries.empty();
+}
+
+void AimedFaults::took_repair_answer(const Node& node) {
+  if (!fetches_[node.number] || draw(3) != 0) return;
+  driver_.after(0us, [this, number = node.number] {
+    if (!stopped_ && driver_.node(number).repair)
+      driver_.perform(Crash{.server = {number}, .power_lost = true, .down = 20ms});
+  });
 }
 
 void AimedFaults::aim_at(std::size_t server) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -12,7 +13,8 @@
 namespace anchor::sim {
 
 // Causes faults at the moments that are too short for random ones to meet: when a server campaigns,
-// is elected, hands over, changes the members, or sends, installs or saves a snapshot.
+// is elected, hands over, changes the members, sends, installs or saves a snapshot, or has fetched
+// a part of its last commit.
 class AimedFaults final : private Witness {
  public:
   // All must outlive the world's last event, and so must this object.
@@ -31,6 +33,9 @@ class AimedFaults final : private Witness {
 
  private:
   void stepped(const Node& node, const std::vector<Input>& inputs, const Output& output) override;
+  void took_repair_answer(const Node& node) override;
+  void asked_for_repair(const Node& node, const Node* /*asked*/, const repair::Question& question,
+                        const repair::Answer* answer) override;
   void strike(Server server);
   std::uint64_t draw(std::uint64_t bound) { return choices_.below(bound, Stream::kAim); }
   Duration up_to(Duration longest) { return choices_.between(0us, longest, Stream::kAim); }
@@ -41,6 +46,7 @@ class AimedFaults final : private Witness {
   Operator& operator_;
   Choices& choices_;
   bool stopped_ = false;
+  std::array<bool, kMostServers> fetches_{};  // by node: the next answer has entries
 };
 
 }  // namespace anchor::sim

@@ -188,9 +188,10 @@ void RecoveryCheck::check_serves() {
                  ", then without a new fault " + still.state().self.id.name() + " in term " +
                  std::to_string(still.term().value()));
   workload_.stop();
-  wait_until([&] { return workload_.idle() && settled() && takes_writes(); }, 10s);
+  const auto is_calm = [&] { return workload_.idle() && settled() && takes_writes(); };
+  wait_until(is_calm, 10s);
   check_live(workload_.idle(), "every-request-answered", "a request was not answered");
-  wait_until([&] { return takes_writes() || !keeps_log_for_outsider(); }, 120s);
+  if (keeps_log_for_outsider()) wait_until(is_calm, 120s);
   excuses_.add(Excuses::kDelayedWrite, {workload_.slowed(), workload_.demanded()});
   check_live(workload_.demanded() > workload_.slowed() && workload_.unserved() == 0,
              "healthy-core-serves",

@@ -114,7 +114,7 @@ constexpr auto kPromises = std::to_array<Promise>({
     {"waits-for-grace-period",
      "A server with an incomplete last commit waited too long or too briefly",
      "A server drops such a commit when the grace period has ended, and earlier only if it has "
-     "fetched the entries, or a leader or all members have answered.",
+     "fetched entries, or a leader or all members have answered.",
      ""},
     {"repair-takes-help", "A damaged server did not use the others' help properly",
      "A repair fetches a snapshot that it is offered, and gives up its log only under a leader.",

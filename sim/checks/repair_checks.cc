@@ -54,7 +54,8 @@ void RepairChecks::repairing(const Node& node) {
   Doubt& doubt = doubts_[node.number];
   doubt = {.began = node.clock.at(world_.now()),
            .has_grace = !node.disk->awaits_commit() || node.options.gives_up_commit,
-           .given = doubt.given};
+           .given = doubt.given,
+           .given_before_start = doubt.given};
   for (raft::Index index = end->next(); index <= image.last_record(); ++index)
     doubt.lost.push_back({index, *image.term_at(index)});
   if (!doubt.lost.empty()) return;
@@ -73,6 +74,7 @@ void RepairChecks::asked_for_repair(const Node& node, const Node* asked,
   if (question.tail && asked != nullptr) follow_grace(node, *asked, answer);
   const auto doubt = doubts_.find(node.number);
   if (doubt == doubts_.end() || asked == nullptr) return;
+  if (question.tail) check_keeps_fetched(node, doubt->second);
   doubt->second.answers.erase(asked->number);
   if (answer == nullptr || !answer->refusal.empty()) return;
   const raft::Index hole = asked->disk->hole();
@@ -94,6 +96,14 @@ void RepairChecks::asked_for_repair(const Node& node, const Node* asked,
     if (holds && lost.term == node.disk->image().stable.hard_state.term)
       doubt->second.arriving = lost.index;
   }
+}
+
+// The members that have answered an earlier start may not answer again.
+void RepairChecks::check_keeps_fetched(const Node& node, const Doubt& doubt) {
+  const repair::Damage& damage = node.repair->damage();
+  const raft::Index stored = std::max(damage.doubted_end->index, damage.snapshot_index);
+  check(doubt.given_before_start <= stored || damage.fetched, "keeps-acknowledged-entries",
+        [&] { return node.id.name() + " has lost the entries that an earlier start has fetched"; });
 }
 
 void RepairChecks::follow_grace(const Node& node, const Node& asked, const repair::Answer* answer) {

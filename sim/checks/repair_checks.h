@@ -45,6 +45,7 @@ class RepairChecks final : public Witness {
     // same for the answer that is on its way.
     raft::Index given{};
     raft::Index arriving{};
+    raft::Index given_before_start{};  // before the latest of these starts
   };
 
   // An entry that a node may have acknowledged, and has started without.
@@ -72,6 +73,7 @@ class RepairChecks final : public Witness {
 
   void follow_help(const Node& node, const Node* asked, const repair::Question& question,
                    const repair::Answer* answer);
+  static void check_keeps_fetched(const Node& node, const Doubt& doubt);
   void follow_grace(const Node& node, const Node& asked, const repair::Answer* answer);
   void check_has_waited(const Node& node, const repair::Doubt::Finding& finding) const;
   void check_gives_up_last(const Node& node) const;
