@@ -177,9 +177,12 @@ void ServiceChecks::check_digests(const Node& node, Instant quiet) const {
     return;
   const Instant changed = checker_.committed_at(model.index_of(compared.next())).at;
   // A checkpoint without a verdict delays the next one by ten timeouts, and more for slow voters.
+  // If reports differ, the wait for a missing one stays as long as it was at that time.
   const Replica::Options& options = node.replica_options;
-  const Duration for_verdict =
-      10 * options.raft.election_timeout + raft::wait_for_slowest(raft.state(), *raft.leading());
+  const Duration for_slowest = world_.setup().damaged_states
+                                   ? raft::kLongestDiskWait
+                                   : raft::wait_for_slowest(raft.state(), *raft.leading());
+  const Duration for_verdict = 10 * options.raft.election_timeout + for_slowest;
   const Duration longest = options.digest_interval + 2 * for_verdict;
   check_timely(
       world_.now() <= std::max(changed, quiet) + disturbances_.at_most(longest) + 2 * patience_,

@@ -106,9 +106,7 @@ std::optional<kv::JudgeDigest> DigestAgreement::take_verdict(
     leading_->patience_ends.reset();
     return std::nullopt;
   }
-  // A wrong state is served meanwhile, so the wait shrinks when the voters become faster again.
-  const Instant ends = now + patience_ + leading_->slowness;
-  leading_->patience_ends = std::min(leading_->patience_ends.value_or(ends), ends);
+  if (!leading_->patience_ends) leading_->patience_ends = now + patience_ + leading_->slowness;
   if (possible && now < *leading_->patience_ends) return std::nullopt;
   return judged(std::nullopt);
 }
