@@ -191,7 +191,7 @@ void RecoveryCheck::check_serves() {
   const auto is_calm = [&] { return workload_.idle() && settled() && takes_writes(); };
   wait_until(is_calm, 10s);
   check_live(workload_.idle(), "every-request-answered", "a request was not answered");
-  if (keeps_log_for_outsider()) wait_until(is_calm, 120s);
+  if (keeps_log_for_outsider() && !takes_writes()) wait_until(is_calm, 120s);
   excuses_.add(Excuses::kDelayedWrite, {workload_.slowed(), workload_.demanded()});
   check_live(workload_.demanded() > workload_.slowed() && workload_.unserved() == 0,
              "healthy-core-serves",

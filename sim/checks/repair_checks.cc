@@ -54,8 +54,7 @@ void RepairChecks::repairing(const Node& node) {
   Doubt& doubt = doubts_[node.number];
   doubt = {.began = node.clock.at(world_.now()),
            .has_grace = !node.disk->awaits_commit() || node.options.gives_up_commit,
-           .given = doubt.given,
-           .given_before_start = doubt.given};
+           .given = doubt.given};
   for (raft::Index index = end->next(); index <= image.last_record(); ++index)
     doubt.lost.push_back({index, *image.term_at(index)});
   if (!doubt.lost.empty()) return;
@@ -71,10 +70,12 @@ void RepairChecks::asked_for_repair(const Node& node, const Node* asked,
                                     const repair::Question& question,
                                     const repair::Answer* answer) {
   follow_help(node, asked, question, answer);
-  if (question.tail && asked != nullptr) follow_grace(node, *asked, answer);
+  if (asked == nullptr) return;
+  const bool is_first = question.tail && !help_.at(node.number).first_asked;
+  if (question.tail) follow_grace(node, *asked, answer);
   const auto doubt = doubts_.find(node.number);
-  if (doubt == doubts_.end() || asked == nullptr) return;
-  if (question.tail) check_keeps_fetched(node, doubt->second);
+  if (doubt == doubts_.end()) return;
+  if (is_first) check_keeps_fetched(node, doubt->second);
   doubt->second.answers.erase(asked->number);
   if (answer == nullptr || !answer->refusal.empty()) return;
   const raft::Index hole = asked->disk->hole();
@@ -98,11 +99,12 @@ void RepairChecks::asked_for_repair(const Node& node, const Node* asked,
   }
 }
 
-// The members that have answered an earlier start may not answer again.
+// Runs before this start has taken an answer. The members that have answered an earlier start may
+// not answer again.
 void RepairChecks::check_keeps_fetched(const Node& node, const Doubt& doubt) {
   const repair::Damage& damage = node.repair->damage();
   const raft::Index stored = std::max(damage.doubted_end->index, damage.snapshot_index);
-  check(doubt.given_before_start <= stored || damage.fetched, "keeps-acknowledged-entries",
+  check(doubt.given <= stored || damage.fetched, "keeps-acknowledged-entries",
         [&] { return node.id.name() + " has lost the entries that an earlier start has fetched"; });
 }
 

@@ -45,7 +45,6 @@ class RepairChecks final : public Witness {
     // same for the answer that is on its way.
     raft::Index given{};
     raft::Index arriving{};
-    raft::Index given_before_start{};  // before the latest of these starts
   };
 
   // An entry that a node may have acknowledged, and has started without.

@@ -118,6 +118,7 @@ void ServiceChecks::stepped(const Node& node, const std::vector<Input>& inputs,
     duties.purged = {world_.now(), duties.applied};
   duties.applied = node.replica->applied_index();
   duties.served = node.replica->serves();
+  if (node.leads()) note_slowness(node);
   if (world_.now() < duties.checked + kBetweenChecks) return;
   duties.checked = world_.now();
   const auto quiet = disturbances_.quiet_since(node);
@@ -167,6 +168,17 @@ void ServiceChecks::check_members(const Node& node, Instant quiet) const {
                although_undisturbed(node, "has caught up and is not promoted"));
 }
 
+// If reports differ, the wait for a missing one stays as long as it was at that time.
+void ServiceChecks::note_slowness(const Node& node) {
+  Duties& duties = servers_[node.number];
+  const raft::Raft& raft = node.replica->raft();
+  const std::uint64_t checkpoint = node.replica->store().digest_check().number;
+  if (std::exchange(duties.checkpoint, checkpoint) != checkpoint || !world_.setup().damaged_states)
+    duties.for_slowest = {};
+  duties.for_slowest =
+      std::max(duties.for_slowest, raft::wait_for_slowest(raft.state(), *raft.leading()));
+}
+
 void ServiceChecks::check_digests(const Node& node, Instant quiet) const {
   const raft::Raft& raft = node.replica->raft();
   const Model& model = checker_.model();
@@ -177,12 +189,9 @@ void ServiceChecks::check_digests(const Node& node, Instant quiet) const {
     return;
   const Instant changed = checker_.committed_at(model.index_of(compared.next())).at;
   // A checkpoint without a verdict delays the next one by ten timeouts, and more for slow voters.
-  // If reports differ, the wait for a missing one stays as long as it was at that time.
   const Replica::Options& options = node.replica_options;
-  const Duration for_slowest = world_.setup().damaged_states
-                                   ? raft::kLongestDiskWait
-                                   : raft::wait_for_slowest(raft.state(), *raft.leading());
-  const Duration for_verdict = 10 * options.raft.election_timeout + for_slowest;
+  const Duration for_verdict =
+      10 * options.raft.election_timeout + servers_[node.number].for_slowest;
   const Duration longest = options.digest_interval + 2 * for_verdict;
   check_timely(
       world_.now() <= std::max(changed, quiet) + disturbances_.at_most(longest) + 2 * patience_,

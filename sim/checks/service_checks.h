@@ -45,6 +45,9 @@ class ServiceChecks final : public Witness {
     std::map<RequestId, Open> locks{};
     std::optional<Purged> purged{};
     Instant checked{};
+    // The last checkpoint of the digests, and what slow voters may add to the wait for its verdict.
+    std::uint64_t checkpoint = 0;
+    Duration for_slowest{};
     // After the last step.
     raft::Index applied{};
     bool served = false;
@@ -56,6 +59,7 @@ class ServiceChecks final : public Witness {
   void check_keeps_up(const Node& node, Instant quiet) const;
   void check_timeout(const Node& node, Instant quiet) const;
   void check_members(const Node& node, Instant quiet) const;
+  void note_slowness(const Node& node);
   void check_digests(const Node& node, Instant quiet) const;
   void check_purge(const Node& node, Instant quiet);
 
