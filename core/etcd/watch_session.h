@@ -97,7 +97,7 @@ class WatchSession {
     bool previous = false;
     bool fragments = false;
     bool notifies_progress = false;
-    bool was_quiet = true;  // since the last interval began
+    bool was_quiet = false;  // open and without events since the last interval began
   };
 
   class Reader;

@@ -44,8 +44,7 @@ void EtcdWatchChecks::received(const Response& response) {
   if (events != nullptr) return check_events(open, response.name, *events);
   if (progress) {
     const Duration interval = process_.limits.watches.progress_interval;
-    require(open.asked.notifies_progress &&
-                (!open.last_event || process_.now >= *open.last_event + interval),
+    require(open.asked.notifies_progress && process_.now >= open.quiet_since + interval,
             "progress-when-due", "gets a notice that is not due");
     return check_progress(open, response.revision);
   }
@@ -91,7 +90,7 @@ void EtcdWatchChecks::check_creation(const Sent& sent, const Response& response)
                     .hides_deletes = create.hides_deletes,
                     .from = std::max(from, kv::Revision(2))};
   events_.opened(watch);
-  watches_.emplace(response.name, Open{create, watch, process_.applied(),
+  watches_.emplace(response.name, Open{create, watch, process_.applied(), process_.now,
                                        from < process_.node.replica->store().compaction()});
 }
 
@@ -99,7 +98,7 @@ void EtcdWatchChecks::check_events(Open& open, std::int64_t name, Response::Even
   require(!open.outdated && !body.events.empty() && body.previous == open.asked.previous,
           "watch-protocol", "gets events that do not fit its request");
   if (!fragmented_) {
-    open.last_event = process_.now;
+    open.quiet_since = process_.now;
     require(process_.may_read(caller_, open.watch.range, process_.applied()), "watch-rights",
             "gets events without permission to read them");
   }

@@ -37,8 +37,8 @@ class EtcdWatchChecks {
     etcd::CreateWatch asked;
     Watch watch;
     raft::Index created;
+    Instant quiet_since;    // its creation or last event
     bool outdated = false;  // it begins before a compaction that a client has requested
-    std::optional<Instant> last_event{};
     std::uint64_t silent_ticks = 0;
   };
 

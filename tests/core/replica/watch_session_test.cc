@@ -73,7 +73,10 @@ TEST_F(ManyWatches, OfClosedStreamMakeRoomForNewOnes) {
 TEST_F(ManyWatches, GetPeriodicNoticesOverSeveralTurns) {
   const auto large = open("a", kMany);
   const auto small = open("a", 1);
-  for (const Duration time : {5s, 10s}) {
+  // The first interval has begun before the watches.
+  do EXPECT_FALSE(turn(5s));
+  while (sessions_.has_work());
+  for (const Duration time : {10s, 15s}) {
     turn(time);
     EXPECT_EQ(count_responses(*large), 8192);
     turn(time);
