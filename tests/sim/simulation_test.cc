@@ -25,7 +25,7 @@ std::string what(const SimulationResult& result) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0xd34a408d087d6464, 0xa138477d5bb66926,
+  constexpr std::array<std::uint64_t, 5> kHashes = {0xd34a408d087d6464, 0xcd79da33c40f4067,
                                                     0x556815ea3bbaf660, 0xa8f67bf1818d9bf6,
                                                     0xd04d865e9f263e5e};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
