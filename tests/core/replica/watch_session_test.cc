@@ -114,11 +114,10 @@ TEST_F(ManyWatches, RequestedNoticeWaitsForFutureWatchUntilThatIsCancelled) {
 
 TEST_F(ManyWatches, ThatHaveNothingToSendAreSkippedOverSeveralTurns) {
   const auto session = open("a", kMany);
-  turn(5s);
-  turn(5s);
+  for (const Duration time : {5s, 5s, 10s, 10s}) turn(time);
   for (std::int64_t name = 1; name < kMany; ++name) session->take(CancelWatch{name});
   EXPECT_EQ(count_responses(*session), kMany - 1);
-  EXPECT_TRUE(turn(5s));
+  EXPECT_TRUE(turn(10s));
   EXPECT_EQ(count_responses(*session), 1);
 }
 
