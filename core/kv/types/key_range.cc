@@ -37,8 +37,7 @@ bool KeyRange::overlaps(const KeyRange& other) const {
 }
 
 KeyRange KeyRange::within(const KeyRange& other) const {
-  const bool ends_first = end && (!other.end || *end < *other.end);
-  return {std::max(start, other.start), ends_first ? end : other.end};
+  return {std::max(start, other.start), other.ends_after(*this) ? end : other.end};
 }
 
 std::string key_in_queue(const std::string& name, std::int64_t etcd_lease) {

@@ -39,7 +39,9 @@ struct KeyRange {
   // Returns all keys that begin with `prefix`.
   static KeyRange of_prefix(std::string_view prefix);
 
-  bool contains(std::string_view key) const { return key >= start && (!end || key < *end); }
+  bool contains(std::string_view key) const { return key >= start && ends_after(key); }
+  bool ends_after(std::string_view key) const { return !end || key < *end; }
+  bool ends_after(const KeyRange& other) const { return other.end && ends_after(*other.end); }
   // Returns whether the range can contain no key.
   bool empty() const { return end && *end <= start; }
   // Returns whether the range equals of_key(start).

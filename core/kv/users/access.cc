@@ -7,30 +7,8 @@
 namespace anchor::kv {
 namespace {
 
-const std::vector<KeyRange>& ranges_of(const Role& role, Right right) {
-  return right == Right::kRead ? role.read : role.write;
-}
-
 Right needed_by(const Caller& caller, Right right) {
   return caller.kind == Caller::Kind::kLock ? Right::kWrite : right;
-}
-
-// Returns whether the ranges of the user's roles together contain all of `keys`.
-bool roles_cover(const Access::ByName<Role>& roles, const User& user, Right right,
-                 const KeyRange& keys) {
-  if (keys.empty()) return true;
-  std::string_view uncovered = keys.start;
-  for (bool advanced = true; std::exchange(advanced, false);) {
-    for (const std::string& name : user.roles) {
-      for (const KeyRange& range : ranges_of(*roles.at(name), right)) {
-        if (!range.contains(uncovered)) continue;
-        if (!range.end || (keys.end && *range.end >= *keys.end)) return true;
-        uncovered = *range.end;
-        advanced = true;
-      }
-    }
-  }
-  return false;
 }
 
 }  // namespace
@@ -93,6 +71,21 @@ bool Access::Tables::grants(const User& user, Right right) const {
          });
 }
 
+bool Access::Tables::ranges_cover(const User& user, Right right, const KeyRange& keys) const {
+  if (keys.empty()) return true;
+  std::string_view uncovered = keys.start;
+  for (bool advanced = true; std::exchange(advanced, false);) {
+    for (const RoleKeys* role : keys_of_user.at(user.id)) {
+      const KeyRange* part = role->of(right).part_with(uncovered);
+      if (part == nullptr) continue;
+      if (!keys.ends_after(*part)) return true;
+      uncovered = *part->end;
+      advanced = true;
+    }
+  }
+  return false;
+}
+
 const User* Access::Tables::oldest_root() const {
   for (const auto& [id, user] : by_id) {
     if (grants(*user, Right::kRoot)) return user;
@@ -116,10 +109,8 @@ std::optional<Denied> Access::check(const Caller& caller, Right right, std::stri
   const User* user = user_of(caller);
   if (user == nullptr) return Denied();
   right = needed_by(caller, right);
-  for (const std::string& name : user->roles) {
-    for (const KeyRange& range : ranges_of(*roles().at(name), right)) {
-      if (range.contains(key)) return std::nullopt;
-    }
+  for (const RoleKeys* role : tables_->keys_of_user.at(user->id)) {
+    if (role->of(right).part_with(key) != nullptr) return std::nullopt;
   }
   if (tables_->grants(*user, Right::kRoot)) return std::nullopt;
   return Denied{right, user->name, KeyRange::of_key(key)};
@@ -130,7 +121,7 @@ std::optional<Denied> Access::check(const Caller& caller, Right right, const Key
   const User* user = user_of(caller);
   if (user == nullptr) return Denied();
   right = needed_by(caller, right);
-  if (tables_->grants(*user, Right::kRoot) || roles_cover(roles(), *user, right, keys))
+  if (tables_->ranges_cover(*user, right, keys) || tables_->grants(*user, Right::kRoot))
     return std::nullopt;
   return Denied{right, user->name, keys};
 }
@@ -140,21 +131,12 @@ std::vector<KeyRange> Access::readable_parts(const Caller& caller, const KeyRang
   const User* user = user_of(caller);
   if (user == nullptr) return {};
   std::vector<KeyRange> granted;
-  for (const std::string& name : user->roles) {
-    for (const KeyRange& range : roles().at(name)->read) {
-      if (range.overlaps(keys)) granted.push_back(range.within(keys));
+  for (const RoleKeys* role : tables_->keys_of_user.at(user->id)) {
+    for (const KeyRange& part : role->read.parts()) {
+      if (part.overlaps(keys)) granted.push_back(part.within(keys));
     }
   }
-  std::ranges::sort(granted, {}, &KeyRange::start);
-  std::vector<KeyRange> parts;
-  for (KeyRange& range : granted) {
-    if (parts.empty() || (parts.back().end && *parts.back().end < range.start)) {
-      parts.push_back(std::move(range));
-    } else if (parts.back().end && (!range.end || *parts.back().end < *range.end)) {
-      parts.back().end = std::move(range.end);
-    }
-  }
-  return parts;
+  return KeySet(std::move(granted)).parts();
 }
 
 std::optional<Denied> Access::check_use(const Caller& caller, UserId owner) const {

@@ -17,6 +17,7 @@
 #include "core/base/result.h"
 #include "core/kv/keys/tree.h"
 #include "core/kv/types/key_range.h"
+#include "core/kv/types/key_set.h"
 
 namespace anchor::kv {
 
@@ -316,6 +317,13 @@ class Access {
   std::uint64_t recomputed_digest() const;
 
  private:
+  // A role's ranges, in the form that checks search.
+  struct RoleKeys {
+    KeySet read;
+    KeySet write;
+
+    const KeySet& of(Right right) const { return right == Right::kRead ? read : write; }
+  };
   struct Tables {
     bool enabled = false;
     std::uint64_t version = 0;
@@ -326,10 +334,16 @@ class Access {
     // Indexes into `users`. Tokens are found by the first eight bytes of their hash.
     std::map<UserId, const User*> by_id;
     std::map<std::uint64_t, const User*> by_token;
+    // For each role that has a record, and for the roles of each user. No user has a set of its
+    // own, because a change of a role would then merge the ranges of thousands of users.
+    ByName<RoleKeys> keys_of_role;
+    std::map<UserId, std::vector<const RoleKeys*>> keys_of_user;
     Tree records;
     std::uint64_t digest = 0;  // the sum of the records' hashes
 
     bool grants(const User& user, Right right) const;
+    // Returns whether the ranges of the user's roles together contain all of `keys`.
+    bool ranges_cover(const User& user, Right right, const KeyRange& keys) const;
     // Returns the oldest user with the right kRoot; null if there is none.
     const User* oldest_root() const;
   };

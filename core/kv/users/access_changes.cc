@@ -103,6 +103,7 @@ class Access::Editor {
       return declined(Reason::kInvalid, "the role root cannot be removed");
     if (!has_role(remove.name)) return no_such("role", remove.name);
     tables_.roles.erase(remove.name);
+    tables_.keys_of_role.erase(remove.name);
     if (remove.name == kRootRole) tables_.roles.insert(*Access().roles().begin());
     erase_record(std::string(kRoleRecords) + remove.name);
     for (const auto& [name, user] : ByName<User>(tables_.users)) {
@@ -302,6 +303,11 @@ class Access::Editor {
     const auto stored = std::make_shared<const Role>(std::move(role));
     tables_.roles[stored->name] = stored;
     if (tables_.roles.size() > kMaxRoles) return over_limit("a cluster", kMaxRoles, "roles");
+    tables_.keys_of_role[stored->name] =
+        std::make_shared<const RoleKeys>(RoleKeys{KeySet(stored->read), KeySet(stored->write)});
+    for (const auto& [name, user] : tables_.users) {
+      if (std::ranges::binary_search(user->roles, stored->name)) index_keys(*user);
+    }
     put_record(std::string(kRoleRecords) + stored->name, encode_role(*stored).view());
     return AccessChanged{stored->name};
   }
@@ -334,8 +340,18 @@ class Access::Editor {
       if (tables_.by_token.emplace(prefix_of(token.hash), stored.get()).second) continue;
       return declined(Reason::kExists, "this token is already in use");
     }
+    index_keys(*stored);
     put_record(std::string(kUserRecords) + stored->name, encode_user(*stored).view());
     return AccessChanged{stored->name};
+  }
+
+  void index_keys(const User& user) {
+    std::vector<const RoleKeys*>& keys = tables_.keys_of_user[user.id];
+    keys.clear();
+    for (const std::string& role : user.roles) {
+      const auto found = tables_.keys_of_role.find(role);
+      if (found != tables_.keys_of_role.end()) keys.push_back(found->second.get());
+    }
   }
 
   Edited put_with_token(User user, const std::string& hash) {
@@ -351,6 +367,7 @@ class Access::Editor {
     if (taken.empty()) return std::nullopt;
     const User& user = *taken.mapped();
     tables_.by_id.erase(user.id);
+    tables_.keys_of_user.erase(user.id);
     for (const Credential& token : user.tokens) tables_.by_token.erase(prefix_of(token.hash));
     erase_record(std::string(kUserRecords) + name);
     return user;

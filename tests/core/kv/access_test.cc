@@ -189,6 +189,20 @@ TEST_F(AccessTest, OnlyRootAndOperateIncludeOtherRights) {
   EXPECT_EQ(table, (Names{"x----", "xx---", "--x--", "xxxxx"}));
 }
 
+TEST_F(AccessTest, RangesFollowChangesOfRoleButCopyKeepsOldOnes) {
+  ASSERT_EQ(change(SetRole{{.name = "x", .read = {KeyRange::of_prefix("old/")}}}), kDone);
+  ASSERT_EQ(change(ChangeUser{"anna", Names{"x"}}), kDone);
+  const Access copy = access_;
+  ASSERT_EQ(change(SetRole{{.name = "x", .read = {KeyRange::of_prefix("new/")}}}), kDone);
+  EXPECT_TRUE(access_.check(kAnna, Right::kRead, "old/1"));
+  EXPECT_FALSE(access_.check(kAnna, Right::kRead, "new/1"));
+  EXPECT_TRUE(access_.check(kAnna, Right::kWrite, "new/1"));
+  ASSERT_EQ(change(RemoveRole{"x"}), kDone);
+  EXPECT_TRUE(access_.check(kAnna, Right::kRead, "new/1"));
+  EXPECT_FALSE(copy.check(kAnna, Right::kRead, "old/1"));
+  EXPECT_TRUE(copy.check(kAnna, Right::kRead, "new/1"));
+}
+
 // All ranges begin and end at one of a few keys, so it suffices to try these keys.
 TEST_F(AccessTest, RangeIsAllowedIfRolesTogetherCoverEachKey) {
   const Names keys{"", "a", std::string("a\0", 2), "aa", "ab", "b", "b\xff", "c", "\xff"};
@@ -206,7 +220,10 @@ TEST_F(AccessTest, RangeIsAllowedIfRolesTogetherCoverEachKey) {
       for (int i = 0; i < 2; ++i) role.read.push_back(granted.emplace_back(any_range()));
       ASSERT_EQ(change(SetRole{role}), kDone);
     }
-    ASSERT_EQ(change(ChangeUser{"anna", roles}), kDone);
+    // In the other rounds, only the roles change.
+    if (round % 3 == 0) {
+      ASSERT_EQ(change(ChangeUser{"anna", roles}), kDone);
+    }
     for (int i = 0; i < 20; ++i) {
       const KeyRange wanted = any_range();
       bool covered = true;

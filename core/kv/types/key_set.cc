@@ -1,0 +1,29 @@
+#include "core/kv/types/key_set.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace anchor::kv {
+
+KeySet::KeySet(std::vector<KeyRange> ranges) {
+  std::erase_if(ranges, [](const KeyRange& range) { return range.empty(); });
+  std::ranges::sort(ranges, {}, &KeyRange::start);
+  for (KeyRange& range : ranges) {
+    if (parts_.empty() || (parts_.back().end && *parts_.back().end < range.start)) {
+      parts_.push_back(std::move(range));
+    } else if (range.ends_after(parts_.back())) {
+      parts_.back().end = std::move(range.end);
+    }
+  }
+}
+
+const KeyRange* KeySet::part_with(std::string_view key) const {
+  // Most sets that a check tries lie wholly before or after the key.
+  if (parts_.empty() || !parts_.back().ends_after(key) || key < parts_.front().start)
+    return nullptr;
+  const auto part = std::ranges::partition_point(
+      parts_, [&](const KeyRange& each) { return !each.ends_after(key); });
+  return part->start <= key ? &*part : nullptr;
+}
+
+}  // namespace anchor::kv

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "core/kv/types/key_range.h"
+
+namespace anchor::kv {
+
+// The keys of any number of ranges.
+class KeySet {
+ public:
+  // The ranges may be in any order, overlap, or be empty.
+  explicit KeySet(std::vector<KeyRange> ranges);
+
+  // They ascend, are not empty, and do not touch each other.
+  const std::vector<KeyRange>& parts() const { return parts_; }
+  // Returns null if the key is not in the set.
+  const KeyRange* part_with(std::string_view key) const;
+
+ private:
+  std::vector<KeyRange> parts_;
+};
+
+}  // namespace anchor::kv
