@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <ranges>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -27,6 +28,18 @@ kv::History::Span shown_part(const WatchedKeys& keys, const kv::History& history
   return part.begin < part.end ? part : none;
 }
 
+// Returns the index of the run's first change that is not before all ranges which the run overlaps.
+// So a run that deletes keys on both sides of the ranges, but none among them, concerns none.
+std::size_t skip_to_ranges(const RangeIndex& ranges, const kv::History& history,
+                           kv::History::Span run) {
+  std::vector<std::uint64_t> none;
+  const auto indexes = std::views::iota(run.begin, run.end);
+  const auto first = std::ranges::partition_point(indexes, [&](std::size_t at) {
+    return ranges.find(history[run.begin].key(), history[at].key(), 0, none);
+  });
+  return first == indexes.end() ? run.end : *first;
+}
+
 }  // namespace
 
 WatchedKeys WatchedKeys::of_range(const kv::KeyRange& range) {
@@ -44,32 +57,29 @@ WatchId Watches::open(WatchedKeys keys, kv::Revision from, const Caller& caller)
     keys.key.resize(std::bit_floor(keys.key.size()));
   }
   const WatchId id = ++last_id_;
-  (keys.prefix ? of_prefix_ : of_key_)[keys.key].add(id, keys.bounds);
+  Group& group = groups_of(kind_of(keys))[keys.key];
+  group.ids.insert(id);
   if (keys.prefix) ++prefix_lengths_[keys.key.size()];
   // Revision 1 is that of the empty store.
   const kv::Revision next = std::max(from, kv::Revision(2));
-  watches_.emplace(
-      id,
-      Watch{.keys = std::move(keys), .next = next, .due = true, .gaps = gaps_, .caller = caller});
+  Watch& watch = watches_[id];
+  watch = {.keys = std::move(keys), .next = next, .due = true, .gaps = gaps_, .caller = caller};
+  if (watch.keys.bounds) group.ranges.insert(*watch.keys.bounds, id.value());
   return id;
 }
 
-void Watches::Group::add(WatchId id, const std::optional<kv::KeyRange>& bounds) {
-  if (!bounds) hull.reset();
-  if (bounds && ids.empty()) hull = std::make_unique<kv::KeyRange>(*bounds);
-  if (bounds && hull) {
-    hull->start = std::min(hull->start, bounds->start);
-    hull->end = hull->end && bounds->end ? std::max(hull->end, bounds->end) : std::nullopt;
-  }
-  ids.insert(id);
+Watches::Kind Watches::kind_of(const WatchedKeys& keys) {
+  if (keys.bounds) return Kind::kRange;
+  return keys.prefix ? Kind::kPrefix : Kind::kKey;
 }
 
 void Watches::close(WatchId id) {
   const auto closed = watches_.extract(id);
   if (closed.empty()) return;
   const WatchedKeys& keys = closed.mapped().keys;
-  auto& others = keys.prefix ? of_prefix_ : of_key_;
+  Groups& others = groups_of(kind_of(keys));
   const auto found = others.find(keys.key);
+  if (keys.bounds) found->second.ranges.erase(*keys.bounds, id.value());
   found->second.ids.erase(id);
   if (found->second.ids.empty()) others.erase(found);
   if (!keys.prefix) return;
@@ -117,6 +127,7 @@ std::vector<WatchId> Watches::notice_changes(const kv::Store& store) {
     while (lags()) drop_oldest_backlog();
   }
   visits_left_ = visits_;
+  search_has_failed_ = false;
   const kv::History& history = store.history();
   if (seen_ < history.compacted()) {
     while (lags()) drop_oldest_backlog();
@@ -157,7 +168,8 @@ bool Watches::pass_gap(Watch& watch) const {
 // Looks up the watches of each change, or the changes of each watch, whichever are fewer.
 bool Watches::look_up(const kv::History& history, Unseen& next, std::size_t& lookups,
                       std::vector<WatchId>& due) {
-  const std::size_t groups = of_key_.size() + of_prefix_.size();
+  std::size_t groups = 0;
+  for (const Groups& of_kind : groups_) groups += of_kind.size();
   auto& [at, place] = next;
   while (at < history.size() && lookups > 0) {
     const kv::History::Span run = history.rest_of_run(at);
@@ -173,6 +185,34 @@ bool Watches::look_up(const kv::History& history, Unseen& next, std::size_t& loo
   return at == history.size();
 }
 
+// A group of one key or prefix that has missed a change misses all further ones, until it is swept.
+// A group of ranges does not, or one busy range would keep all others in an endless sweep.
+template <typename Tell>
+void Watches::visit(Kind kind, Group& group, std::string_view first, std::string_view last,
+                    kv::Revision revision, std::vector<WatchId>& due, const Tell& tell) {
+  // Revisions go back when a wrong state is replaced.
+  group.missed_from = std::min(group.missed_from, revision);
+  group.again_from = std::min(group.again_from, revision);
+  const bool may_visit_all = group.ids.size() <= visits_left_;
+  if (kind != Kind::kRange) {
+    if (group.missed_to != kv::Revision() || !may_visit_all) return miss(group, revision);
+    visits_left_ -= group.ids.size();
+    for (const WatchId id : group.ids) tell(id);
+    return;
+  }
+  found_.clear();
+  const std::size_t most = search_has_failed_ && !may_visit_all ? 0 : visits_left_;
+  if (!group.ranges.find(first, last, most, found_)) {
+    search_has_failed_ = true;
+    return miss(group, revision);
+  }
+  visits_left_ -= found_.size();
+  for (const std::uint64_t id : found_) {
+    wake(group, WatchId(id), due);
+    tell(WatchId(id));
+  }
+}
+
 void Watches::note_run(const kv::History& history, kv::History::Span run, const Place& place,
                        std::vector<WatchId>& due) {
   const auto place_of = [&](std::size_t at) {
@@ -180,36 +220,40 @@ void Watches::note_run(const kv::History& history, kv::History::Span run, const 
   };
   const std::string_view first = history[run.begin].key();
   const std::string_view last = history[run.end - 1].key();
-  for (auto* watched : {&of_key_, &of_prefix_}) {
-    for (auto& [key, group] : *watched) {
+  const auto tell = [&](WatchId id) {
+    const auto [begin, end] = shown_part(watches_.at(id).keys, history, run);
+    if (begin == end) return;
+    note(id, history[begin], place_of(begin), due);
+    note(id, history[end - 1], place_of(end - 1), due);
+  };
+  for (const Kind kind : {Kind::kKey, Kind::kPrefix, Kind::kRange}) {
+    for (auto& [key, group] : groups_of(kind)) {
       if (key > last) break;
       if (key < first && !first.starts_with(key)) continue;
-      const kv::History::Span part = history.part_in(
-          run, group.hull ? *group.hull : WatchedKeys{key, watched == &of_prefix_}.range());
-      if (part.begin >= part.end || !may_visit(group, place.revision)) continue;
-      for (const WatchId id : group.ids) {
-        const auto [begin, end] = shown_part(watches_.at(id).keys, history, run);
-        if (begin == end) continue;
-        note(id, history[begin], place_of(begin), due);
-        note(id, history[end - 1], place_of(end - 1), due);
-      }
+      auto [begin, end] = history.part_in(run, WatchedKeys{key, kind != Kind::kKey}.range());
+      if (kind == Kind::kRange && begin < end)
+        begin = skip_to_ranges(group.ranges, history, {begin, end});
+      if (begin >= end) continue;
+      visit(kind, group, history[begin].key(), history[end - 1].key(), place.revision, due, tell);
     }
   }
 }
 
 std::size_t Watches::note(const kv::Change& change, const Place& place, std::vector<WatchId>& due) {
   const std::string_view key = change.key();
-  const auto tell = [&](Group& group) {
-    if ((group.hull && !group.hull->contains(key)) || !may_visit(group, place.revision)) return;
-    for (const WatchId id : group.ids) note(id, change, place, due);
+  const auto tell_group = [&](Kind kind, std::string_view name) {
+    const auto found = groups_of(kind).find(name);
+    if (found == groups_of(kind).end()) return;
+    visit(kind, found->second, key, key, place.revision, due,
+          [&](WatchId id) { note(id, change, place, due); });
   };
-  if (const auto found = of_key_.find(key); found != of_key_.end()) tell(found->second);
+  tell_group(Kind::kKey, key);
   std::size_t prefixes = 0;
   for (const auto& [length, count] : prefix_lengths_) {
     if (length > key.size()) break;
     ++prefixes;
-    const auto found = of_prefix_.find(key.substr(0, length));
-    if (found != of_prefix_.end()) tell(found->second);
+    tell_group(Kind::kPrefix, key.substr(0, length));
+    tell_group(Kind::kRange, key.substr(0, length));
   }
   return 1 + prefixes / kPrefixesPerLookup;
 }
@@ -230,28 +274,19 @@ void Watches::note(WatchId id, const kv::Change& change, const Place& place,
 
 // --- Missed changes -----------------------------------------------------------------------------
 
-// A group that has missed a change misses all further ones, until it is swept.
-bool Watches::may_visit(Group& group, kv::Revision revision) {
+void Watches::miss(Group& group, kv::Revision revision) {
   if (group.missed_to == kv::Revision()) {
-    if (group.ids.size() <= visits_left_) {
-      visits_left_ -= group.ids.size();
-      return true;
-    }
     group.missed_from = revision;
     queue_sweep(group);
   } else if (group.swept != WatchId() && group.again_from == kv::Revision()) {
     group.again_from = revision;
   }
-  // Revisions go back when a wrong state is replaced.
-  group.missed_from = std::min(group.missed_from, revision);
-  group.again_from = std::min(group.again_from, revision);
   group.missed_to = revision;
-  return false;
 }
 
 void Watches::queue_sweep(const Group& group) {
   const Watch& newest = watches_.at(*group.ids.rbegin());
-  sweeps_.push(newest.caller.sender, 1, {newest.keys.key, newest.keys.prefix});
+  sweeps_.push(newest.caller.sender, 1, {newest.keys.key, kind_of(newest.keys)});
 }
 
 std::optional<kv::Revision> Watches::Group::missed_by(WatchId id, const Watch& watch) const {
@@ -269,6 +304,12 @@ bool Watches::Group::catch_up(WatchId id, Watch& watch) const {
   return true;
 }
 
+void Watches::wake(const Group& group, WatchId id, std::vector<WatchId>& due) {
+  Watch& watch = watches_.at(id);
+  if (pass_gap(watch)) due.push_back(id);
+  if (group.catch_up(id, watch)) due.push_back(id);
+}
+
 bool Watches::has_missed(WatchId id) const {
   if (!any_missed()) return false;
   const Watch& watch = watches_.at(id);
@@ -283,12 +324,13 @@ std::vector<WatchId> Watches::sweep(const kv::Store& store) {
   sweep_rights(store.access(), due);
   sweep_gap(due);
   visits_left_ = visits_;
+  search_has_failed_ = false;
   for (std::size_t lookups = lookups_; lags(); drop_oldest_backlog()) {
     if (!look_up(backlog_.front().first, backlog_.front().second, lookups, due)) return due;
   }
   for (visits_left_ = visits_; visits_left_ > 0 && !sweeps_.empty();) {
-    const auto [key, is_prefix] = sweeps_.pop();
-    auto& groups = is_prefix ? of_prefix_ : of_key_;
+    const auto [key, kind] = sweeps_.pop();
+    Groups& groups = groups_of(kind);
     if (const auto found = groups.find(key); found != groups.end()) sweep_slice(found->second, due);
   }
   return due;
@@ -306,9 +348,7 @@ void Watches::sweep_slice(Group& group, std::vector<WatchId>& due) {
   auto next = group.ids.upper_bound(group.swept);
   for (std::size_t left = std::min(kSliceWatches, visits_left_);
        left > 0 && next != group.ids.end(); --left) {
-    Watch& watch = watches_.at(*next);
-    if (pass_gap(watch)) due.push_back(*next);
-    if (group.catch_up(*next, watch)) due.push_back(*next);
+    wake(group, *next, due);
     group.swept = *next++;
     --visits_left_;
   }

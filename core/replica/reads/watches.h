@@ -1,10 +1,10 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -16,6 +16,7 @@
 #include "core/base/fair_queue.h"
 #include "core/base/strong.h"
 #include "core/kv/store/store.h"
+#include "core/replica/reads/range_index.h"
 
 namespace anchor {
 
@@ -140,11 +141,11 @@ class Watches {
     // The kv::Access::version() at which the caller last had the right to read the keys.
     std::uint64_t checked_version = 0;
   };
-  // The watches of one key, or of one prefix.
+  enum class Kind : std::uint8_t { kKey, kPrefix, kRange };
+  // The watches of one key, of one prefix, or of the ranges whose keys begin with one prefix.
   struct Group {
     std::set<WatchId> ids;
-    // Contains the bounds of all of them; null if one has none.
-    std::unique_ptr<kv::KeyRange> hull;
+    RangeIndex ranges;  // their bounds
     // The first and the last revision that they have missed; zero if there is none.
     kv::Revision missed_from;
     kv::Revision missed_to;
@@ -152,12 +153,13 @@ class Watches {
     WatchId swept;
     kv::Revision again_from;
 
-    void add(WatchId id, const std::optional<kv::KeyRange>& bounds);
     // Returns the first revision that the watch may have missed.
     std::optional<kv::Revision> missed_by(WatchId id, const Watch& watch) const;
     // Makes the watch search for what it has missed. Returns whether it had nothing to read before.
     bool catch_up(WatchId id, Watch& watch) const;
   };
+
+  using Groups = std::map<std::string, Group, std::less<>>;
 
   // The next change to look up in a history, and its place.
   struct Unseen {
@@ -168,12 +170,19 @@ class Watches {
   // Looks up changes while `lookups` last. Returns whether it has reached the history's end.
   bool look_up(const kv::History& history, Unseen& next, std::size_t& lookups,
                std::vector<WatchId>& due);
+  static Kind kind_of(const WatchedKeys& keys);
+  Groups& groups_of(Kind kind) { return groups_[std::to_underlying(kind)]; }
   const Group& group_of(const Watch& watch) const {
-    return (watch.keys.prefix ? of_prefix_ : of_key_).at(watch.keys.key);
+    return groups_[std::to_underlying(kind_of(watch.keys))].at(watch.keys.key);
   }
-  // Returns whether each watch of the group can be told about a change. If not, they have missed
-  // it.
-  bool may_visit(Group& group, kv::Revision revision);
+  // Calls `tell` for the group's watches that may cover a key from `first` to `last`. If they are
+  // too many, the group misses these changes instead.
+  template <typename Tell>
+  void visit(Kind kind, Group& group, std::string_view first, std::string_view last,
+             kv::Revision revision, std::vector<WatchId>& due, const Tell& tell);
+  void miss(Group& group, kv::Revision revision);
+  // Makes the watch search for all that it has missed.
+  void wake(const Group& group, WatchId id, std::vector<WatchId>& due);
   void drop_oldest_backlog();
   void queue_sweep(const Group& group);
   void sweep_slice(Group& group, std::vector<WatchId>& due);
@@ -198,6 +207,9 @@ class Watches {
   std::size_t changes_per_read_;
   std::size_t visits_;
   std::size_t visits_left_ = 0;
+  // A search of ranges has found too many in this call. No visit pays for that, so it happens once.
+  bool search_has_failed_ = false;
+  std::vector<std::uint64_t> found_;  // by the last search
   // For one call. It must exceed what an ordinary step changes, or the backlog would never end.
   std::size_t lookups_ = 4 * visits_;
   // With these copies, a compaction ends only the watches whose own changes it removes.
@@ -205,12 +217,11 @@ class Watches {
   std::deque<kv::History> unused_;
   WatchId last_id_;
   std::map<WatchId, Watch> watches_;
-  // Watches by key and by prefix; and the number of watches for each length of a prefix.
-  std::map<std::string, Group, std::less<>> of_key_;
-  std::map<std::string, Group, std::less<>> of_prefix_;
+  std::array<Groups, 3> groups_;  // by Kind
+  // The number of watches for each length of a prefix.
   std::map<std::size_t, std::size_t> prefix_lengths_;
-  // Groups that have missed changes: the key, and whether it is a prefix.
-  FairQueue<std::pair<std::string, bool>> sweeps_;
+  // Groups that have missed changes.
+  FairQueue<std::pair<std::string, Kind>> sweeps_;
   // While rights are being checked: the last checked watch.
   std::optional<WatchId> rights_swept_;
   // The number of gaps so far, and the store's revision after the last one.

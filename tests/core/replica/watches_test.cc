@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -458,6 +459,121 @@ RC_GTEST_PROP(Watches, FindTheirKeysInLargeRevisions, ()) {
                        std::to_string(history[at].revision.value()));
     }
     RC_ASSERT(drain(watches, id, store, below(2) == 0) == wanted);
+  }
+}
+
+// Opens watches from "jobs/5000", "jobs/5001", ... to "jobs/z", which have nothing to read.
+void open_overlapping(Watches& watches, const kv::Store& store, int count) {
+  for (int i = 0; i < count; ++i) {
+    const kv::KeyRange range{"jobs/" + std::to_string(5000 + i), "jobs/z"};
+    const WatchId id = watches.open(WatchedKeys::of_range(range), store.revision().next());
+    watches.read(id, store, kMuch);
+  }
+}
+
+TEST(Watches, OfOtherRangesCostChangeNoVisits) {
+  kv::Store store;
+  Watches watches(1000, /*visits=*/4);
+  watches.notice(store);
+  const Ids wide{watches.open(WatchedKeys::of_range({"jobs/0", "jobs/z"}), {}),
+                 watches.open({"jobs/", true}, {})};
+  open_overlapping(watches, store, 100);
+  for (const WatchId id : wide) watches.read(id, store, kMuch);
+  put(store, "jobs/1");
+  EXPECT_EQ(watches.notice(store), wide);
+  EXPECT_TRUE(watches.is_swept());
+}
+
+TEST(Watches, SweepOfRangesEndsWhileOneOfThemKeepsChanging) {
+  kv::Store store;
+  Watches watches(1000, /*visits=*/4);
+  watches.notice(store);
+  const WatchId busy = watches.open(WatchedKeys::of_range({"jobs/0", "jobs/2"}), {});
+  watches.read(busy, store, kMuch);
+  open_overlapping(watches, store, 100);
+  put(store, "jobs/9");
+  EXPECT_EQ(watches.notice(store), Ids{});
+  for (int step = 0; step < 26; ++step) {
+    EXPECT_FALSE(watches.is_swept());
+    const std::string revision = std::to_string(put(store, "jobs/0").value());
+    EXPECT_EQ(watches.notice(store), Ids{busy});
+    EXPECT_EQ(shown(watches.read(busy, store, kMuch)), Lines{"jobs/0@" + revision + "."});
+    watches.sweep(store);
+  }
+  EXPECT_TRUE(watches.is_swept());
+}
+
+// Watches of all kinds with few visits. Each is read only when it was reported.
+class ReportedWatches {
+ public:
+  explicit ReportedWatches(std::uint64_t seed) : random_(seed) { watches_.notice(store_); }
+
+  void step() {
+    if (random_.one_in(3)) open();
+    if (random_.one_in(12) && !open_.empty()) {
+      watches_.close(open_.begin()->first);
+      open_.erase(open_.begin());
+    }
+    for (std::uint64_t left = random_.below(4); left > 0; --left) put(store_, any_key());
+    if (random_.one_in(10)) store_.apply(kv::DeleteRange{{any_key(), any_key()}});
+    note(watches_.notice(store_));
+    if (random_.one_in(2)) note(watches_.sweep(store_));
+    if (random_.one_in(2)) read_reported();
+  }
+
+  void expect_all_changes() {
+    while (!watches_.is_swept()) note(watches_.sweep(store_));
+    read_reported();
+    const kv::History& history = store_.history();
+    for (const auto& [id, watch] : open_) {
+      Lines wanted;
+      for (std::size_t at = history.first_after(watch.after); at < history.size(); ++at) {
+        if (!watch.keys.shows(history[at])) continue;
+        wanted.push_back(std::string(history[at].key()) + "@" +
+                         std::to_string(history[at].revision.value()));
+      }
+      EXPECT_EQ(watch.lines, wanted) << "watch " << id.value();
+    }
+  }
+
+ private:
+  struct Open {
+    WatchedKeys keys;
+    kv::Revision after;
+    Lines lines{};
+  };
+
+  std::string any_key() { return "k" + std::to_string(random_.below(40)); }
+  void open() {
+    const kv::KeyRange range{any_key(), any_key()};
+    const WatchedKeys keys =
+        range.empty() ? WatchedKeys{range.start, random_.one_in(2)} : WatchedKeys::of_range(range);
+    const WatchId id = watches_.open(keys, store_.revision().next());
+    open_.emplace(id, Open{keys, store_.revision()});
+    reported_.insert(id);
+  }
+  void note(const Ids& ids) { reported_.insert(ids.begin(), ids.end()); }
+  void read_reported() {
+    for (const WatchId id : std::exchange(reported_, {})) {
+      if (!open_.contains(id)) continue;
+      for (auto& line : drain(watches_, id, store_, false))
+        open_.at(id).lines.push_back(std::move(line));
+    }
+  }
+
+  Random random_;
+  kv::Store store_;
+  Watches watches_{1000, 1 + random_.below(12)};
+  std::map<WatchId, Open> open_;
+  std::set<WatchId> reported_;
+};
+
+TEST(Watches, WithFewVisitsAreReportedForAllTheirChanges) {
+  for (std::uint64_t seed = 1; seed <= 200 && !HasFailure(); ++seed) {
+    SCOPED_TRACE(seed);
+    ReportedWatches run(seed);
+    for (std::uint64_t step = 0; step < seed; ++step) run.step();
+    run.expect_all_changes();
   }
 }
 
