@@ -2,6 +2,7 @@
 
 #include <unistr.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <ostream>
 
@@ -31,12 +32,23 @@ bool misleads(ucs4_t c) {
   return is_control(c) || is_direction_mark(c) || is_invisible(c) || c == kNotUtf8;
 }
 
-// Calls `append` with the result so far, each character, its bytes, and the text after it.
+// Returns the length of the visible ASCII and spaces at the start of the text.
+std::size_t plain_length(std::string_view text) {
+  const auto is_plain = [](char c) { return c >= ' ' && c <= '~'; };
+  return static_cast<std::size_t>(std::ranges::find_if_not(text, is_plain) - text.begin());
+}
+
+// Copies visible ASCII and spaces. For each other character, calls `append` with the result so far,
+// the character, its bytes, and the text after it.
 template <typename Append>
 std::string by_characters(std::string_view text, const Append& append) {
   std::string result;
   result.reserve(text.size());
-  while (!text.empty()) {
+  while (true) {
+    const std::size_t plain = plain_length(text);
+    result += text.substr(0, plain);
+    text.remove_prefix(plain);
+    if (text.empty()) return result;
     ucs4_t c = 0;
     const int size =
         u8_mbtoucr(&c, reinterpret_cast<const std::uint8_t*>(text.data()), text.size());
@@ -44,7 +56,6 @@ std::string by_characters(std::string_view text, const Append& append) {
     text.remove_prefix(bytes.size());
     append(result, size < 0 ? kNotUtf8 : c, bytes, text);
   }
-  return result;
 }
 
 template <typename Needs>

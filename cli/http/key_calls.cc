@@ -11,8 +11,6 @@
 namespace anchor::cli {
 namespace {
 
-// A page is also limited to 4 MiB.
-constexpr std::uint64_t kPageKeys = 1000;
 // Enough for any configuration, and little delay before the first key of a long list.
 constexpr std::size_t kAheadBytes = 64 << 20;
 constexpr const char* kLongerHistoryHint =
@@ -45,25 +43,40 @@ void ReadOptions::add_to(Target& target) const {
 }
 
 std::expected<std::optional<Json>, Failure> KeyPages::next() {
+  const auto parse = [](const std::string& text) {
+    return Json::parse(text, nullptr, /*allow_exceptions=*/false);
+  };
+  auto page = TRY(next_page(parse));
+  if (!page) return std::nullopt;
+  return page->skimmed.is_null() ? parse(page->text) : std::move(page->skimmed);
+}
+
+std::expected<std::optional<std::string>, Failure> KeyPages::next_text(const Skim& skim) {
+  auto page = TRY(next_page(skim));
+  if (!page) return std::nullopt;
+  return std::move(page->text);
+}
+
+std::expected<std::optional<KeyPages::Page>, Failure> KeyPages::next_page(const Skim& skim) {
   if (ahead_.empty()) {
     if (ended_) return std::nullopt;
     const bool is_first = revision_ == 0;
-    auto page = fetch();
+    auto page = fetch(skim);
     if (!page && !is_first && page.error().server_code == "compacted")
       page.error().hint = kLongerHistoryHint;
     if (!page) return std::unexpected(page.error());
-    if (!is_first || ended_ || query_.read.revision) return std::move(page->json);
+    if (!is_first || ended_ || query_.read.revision) return *std::move(page);
     ahead_.push_back(std::move(page->text));
-    TRY(read_ahead());
+    TRY(read_ahead(skim));
   }
-  Json page = Json::parse(ahead_.front(), nullptr, /*allow_exceptions=*/false);
+  Page page{std::move(ahead_.front())};
   ahead_.pop_front();
   return page;
 }
 
-std::expected<void, Failure> KeyPages::read_ahead() {
+std::expected<void, Failure> KeyPages::read_ahead(const Skim& skim) {
   for (std::size_t bytes = 0; !ended_ && (bytes < kAheadBytes || query_.reads_all_first);) {
-    auto page = fetch();
+    auto page = fetch(skim);
     if (page) {
       bytes += ahead_.emplace_back(std::move(page->text)).size();
       continue;
@@ -84,7 +97,7 @@ std::expected<void, Failure> KeyPages::read_ahead() {
   return {};
 }
 
-std::expected<KeyPages::Page, Failure> KeyPages::fetch() {
+std::expected<KeyPages::Page, Failure> KeyPages::fetch(const Skim& skim) {
   const std::uint64_t left = query_.limit ? *query_.limit - taken_ : kPageKeys;
   Target target("/kv/");
   target.add("prefix", query_.prefix).add("limit", std::min(left, kPageKeys));
@@ -101,7 +114,8 @@ std::expected<KeyPages::Page, Failure> KeyPages::fetch() {
     target.add("revision", revision_).add("start", start_);
   }
   auto reply = TRY(client_.send({.target = target.text(), .stop = query_.stop}));
-  auto page = TRY(json_of(reply));
+  Json page = skim(reply.body);
+  if (!page.is_object()) return std::unexpected(foreign_reply("JSON"));
   const std::uint64_t revision = number_in(page, "revision");
   if (revision == 0 || !page.contains("kvs")) return std::unexpected(foreign_reply("list"));
   revision_ = revision;

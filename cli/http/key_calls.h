@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <deque>
 #include <expected>
+#include <functional>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -32,6 +33,9 @@ struct ReadOptions {
 // begins again with read_whole_list(). If it is lost later, next() fails.
 class KeyPages {
  public:
+  // A page is also limited to 4 MiB.
+  static constexpr std::uint64_t kPageKeys = 1000;
+
   struct Query {
     std::string prefix{};
     std::string start{};  // the first key; empty for all with the prefix
@@ -51,14 +55,20 @@ class KeyPages {
   // true if the limit has ended the list.
   std::expected<std::optional<Json>, Failure> next();
 
+  // Parses a page, but may put null in place of each element of its lists.
+  using Skim = std::function<Json(const std::string& text)>;
+  // Returns the text of the next page, for a caller with a faster parser.
+  std::expected<std::optional<std::string>, Failure> next_text(const Skim& skim);
+
  private:
   struct Page {
     std::string text;
-    Json json;
+    Json skimmed{};  // null if the page was read ahead
   };
+  std::expected<std::optional<Page>, Failure> next_page(const Skim& skim);
   // Asks for the next page. Requires: !ended_.
-  std::expected<Page, Failure> fetch();
-  std::expected<void, Failure> read_ahead();
+  std::expected<Page, Failure> fetch(const Skim& skim);
+  std::expected<void, Failure> read_ahead(const Skim& skim);
 
   Client& client_;
   const Query query_;

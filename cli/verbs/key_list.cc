@@ -2,21 +2,44 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
+#include <optional>
 #include <utility>
+#include <variant>
 #include <vector>
 
+#include "cli/verbs/parsed_page.h"
 #include "core/base/text.h"
 
 namespace anchor::cli {
 namespace {
 
+std::expected<void, Failure> print_page_rows(const ParsedPage& page, const Context& context) {
+  std::vector<std::vector<Cell>> rows;
+  std::string buffer;
+  for (const io::JsonValue& item : page.list("kvs")) {
+    std::vector<Cell>& row = rows.emplace_back();
+    row.reserve(2);
+    const auto key = TRY(bytes_in(item, "key", "key_encoding", buffer));
+    row.push_back({cell_text(key, context.console)});
+    if (item.field("value") == nullptr) continue;
+    const auto value = TRY(bytes_in(item, "value", "encoding", buffer));
+    row.push_back({cell_text(value, context.console)});
+  }
+  print_table(rows, context);
+  return {};
+}
+
 // Prints the keys and folders of a page in one order. A terminal also gets the folders' sizes.
-std::expected<void, Failure> print_level(const Json& page, const Context& context) {
+std::expected<void, Failure> print_level(const ParsedPage& page, const Context& context) {
   std::vector<std::pair<std::string, std::uint64_t>> names;  // with the number of a folder's keys
+  std::string buffer;
   for (const auto& [list, name] : {std::pair("kvs", "key"), std::pair("folders", "prefix")}) {
-    for (const Json& entry : list_in(page, list)) {
-      auto bytes = TRY(bytes_in(entry, name, "key_encoding"));
-      names.emplace_back(std::move(bytes), number_in(entry, "count"));
+    for (const io::JsonValue& entry : page.list(list)) {
+      const auto bytes = TRY(bytes_in(entry, name, "key_encoding", buffer));
+      const io::JsonValue* count = entry.field("count");
+      const auto* keys = count == nullptr ? nullptr : std::get_if<std::uint64_t>(&count->content);
+      names.emplace_back(bytes, keys == nullptr ? 0 : *keys);
     }
   }
   std::ranges::sort(names);
@@ -42,20 +65,23 @@ class ListPrinter {
  public:
   explicit ListPrinter(const Context& context) : context_(context), out_(context.console.out) {}
 
-  std::expected<void, Failure> print(const Json& page) {
-    printed_ += list_in(page, "kvs").size();
+  // `fields` is the result of the page's parse().
+  std::expected<void, Failure> print(const ParsedPage& page, const Json& fields) {
+    printed_ += page.list("kvs").size();
     if (context_.options.format == OutputFormat::kJson) {
-      print_json_page(page);
+      print_json_page(page, fields);
       return {};
     }
-    if (page.contains("folders")) return print_level(page, context_);
-    if (context_.options.format == OutputFormat::kTable) return print_rows(page, context_);
-    for (const Json& item : list_in(page, "kvs")) {
-      const auto bytes = TRY(item.contains("value") ? bytes_in(item, "value", "encoding")
-                                                    : bytes_in(item, "key", "key_encoding"));
+    if (fields.contains("folders")) return print_level(page, context_);
+    if (context_.options.format == OutputFormat::kTable) return print_page_rows(page, context_);
+    std::string buffer;
+    for (const io::JsonValue& item : page.list("kvs")) {
+      const bool has_value = item.field("value") != nullptr;
+      const auto bytes = TRY(has_value ? bytes_in(item, "value", "encoding", buffer)
+                                       : bytes_in(item, "key", "key_encoding", buffer));
       write_data(bytes, context_.console);
       // Keys may contain newlines, but rarely a zero byte.
-      if (!item.contains("value")) out_ << '\0';
+      if (!has_value) out_ << '\0';
     }
     return {};
   }
@@ -64,26 +90,29 @@ class ListPrinter {
   void end() {
     if (context_.options.format != OutputFormat::kJson) return;
     out_ << "]";
-    if (!folders_.is_null()) write_json_text(",\"folders\":" + folders_.dump(), context_.console);
+    if (folders_) write_json_text(",\"folders\":[" + *folders_ + "]", context_.console);
     out_ << ",\"count\":" << count_ << ",\"more\":" << (rest_.empty() ? "false" : "true");
     write_json_text(rest_ + "}\n", context_.console);
   }
 
  private:
-  void print_json_page(const Json& page) {
+  void print_json_page(const ParsedPage& page, const Json& fields) {
     if (!std::exchange(begun_, true)) {
-      out_ << "{\"revision\":" << number_in(page, "revision") << ",\"kvs\":[";
-      count_ = number_in(page, "count");
+      out_ << "{\"revision\":" << number_in(fields, "revision") << ",\"kvs\":[";
+      count_ = number_in(fields, "count");
     }
-    for (const Json& item : list_in(page, "kvs")) {
-      if (std::exchange(has_keys_, true)) out_ << ",";
-      write_json_text(item.dump(), context_.console);
+    std::string text;
+    for (const io::JsonValue& item : page.list("kvs")) {
+      text = std::exchange(has_keys_, true) ? "," : "";
+      append_json(text, item);
+      write_json_text(text, context_.console);
     }
-    if (page.contains("folders") && folders_.is_null()) folders_ = Json::array();
-    for (const Json& folder : list_in(page, "folders")) folders_.push_back(folder);
+    if (fields.contains("folders") && !folders_) folders_.emplace();
+    for (const io::JsonValue& folder : page.list("folders"))
+      append_json(folders_->append(folders_->empty() ? "" : ","), folder);
     rest_.clear();
     for (const char* name : {"next", "next_encoding", "cursor"}) {
-      if (page.contains(name)) rest_ += ",\"" + std::string(name) + "\":" + page[name].dump();
+      if (fields.contains(name)) rest_ += ",\"" + std::string(name) + "\":" + fields[name].dump();
     }
   }
 
@@ -92,7 +121,7 @@ class ListPrinter {
   std::uint64_t printed_ = 0;
   bool begun_ = false;
   bool has_keys_ = false;
-  Json folders_;  // null unless the list has folders, which follow all keys
+  std::optional<std::string> folders_;  // if the list has folders, which follow all keys
   std::uint64_t count_ = 0;
   std::string rest_;  // fields of the last page that tell where the list continues
 };
@@ -115,27 +144,21 @@ Result<void> check_read_options(const ReadOptions& read) {
 }
 
 std::expected<void, Failure> print_rows(const Json& page, const Context& context) {
-  std::vector<std::vector<Cell>> rows;
-  for (const Json& item : list_in(page, "kvs")) {
-    const auto key = TRY(bytes_in(item, "key", "key_encoding"));
-    std::vector<Cell>& row =
-        rows.emplace_back(std::vector<Cell>{{cell_text(key, context.console)}});
-    if (!item.contains("value")) continue;
-    const auto value = TRY(bytes_in(item, "value", "encoding"));
-    row.push_back({cell_text(value, context.console)});
-  }
-  print_table(rows, context);
-  return {};
+  ParsedPage parsed;
+  parsed.parse(page.dump());
+  return print_page_rows(parsed, context);
 }
 
 std::expected<std::uint64_t, Failure> print_list(const KeyPages::Query& query,
                                                  const Context& context) {
   KeyPages pages(context.client, query);
   ListPrinter printer(context);
+  ParsedPage page;
   while (true) {
-    const auto page = TRY(pages.next());
-    if (!page) break;
-    TRY(printer.print(*page));
+    const auto text = TRY(pages.next_text(std::bind_front(&ParsedPage::parse, &page)));
+    if (!text) break;
+    const Json fields = page.parse(*text);
+    TRY(printer.print(page, fields));
     if (!context.console.out) return std::unexpected(output_failed());
   }
   printer.end();

@@ -18,6 +18,13 @@ struct JsonValue {
   }
   // Returns the elements of an array or the fields of an object.
   std::span<const JsonValue> children() const { return {first_child, child_count}; }
+  // Returns null if there is no such field.
+  const JsonValue* field(std::string_view wanted) const {
+    for (const JsonValue& child : children()) {
+      if (child.name == wanted) return &child;
+    }
+    return nullptr;
+  }
 
   std::string_view name;  // of a field in an object
   // std::int64_t holds only negative numbers.
