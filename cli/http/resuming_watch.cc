@@ -169,8 +169,9 @@ std::expected<void, Failure> follow_changes(Client& client, const WatchQuery& qu
     const auto reply =
         client.send({.target = target.text(), .take_body = feed, .stop = query.stop});
     if (!goes_on) return std::unexpected(goes_on.error());
-    if (!*goes_on || query.stop.stop_requested() || (query.to > 0 && place.next() > query.to))
-      break;
+    const bool is_at_end = query.to > 0 && place.next() > query.to;
+    if (is_at_end && query.reached_end) query.reached_end();
+    if (!*goes_on || query.stop.stop_requested() || is_at_end) break;
     if (!reply && reply.error().replaced) return std::unexpected(history_ended(reply.error()));
     if (!reply && !(link.begun() && is_outage(reply.error())))
       return std::unexpected(reply.error());

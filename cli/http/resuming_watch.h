@@ -24,6 +24,8 @@ struct WatchQuery {
   std::function<void()> heard{};
   // Called after the last change of each revision. May be empty.
   std::function<void(std::uint64_t revision)> completed{};
+  // Called when all changes up to `to` have arrived. May be empty.
+  std::function<void()> reached_end{};
   // Called when the connection is lost, and when it is restored. May be empty.
   std::function<void(const std::string&)> note{};
   std::stop_token stop{};

@@ -10,15 +10,6 @@
 namespace anchor::cli::undo {
 namespace {
 
-std::expected<HistoryEntry, Failure> entry_of_event(const std::string& type, const Json& change) {
-  if (type == "put") {
-    auto version = TRY(Version::of(change));
-    return HistoryEntry{std::move(version)};
-  }
-  auto key = TRY(bytes_in(change, "key", "key_encoding"));
-  return HistoryEntry{{.key = std::move(key), .revision = number_in(change, "mod_revision")}, true};
-}
-
 Failure after_newest(std::uint64_t revision) {
   return {.cause = "--rev begins after the newest revision, which is " + std::to_string(revision)};
 }
@@ -91,6 +82,18 @@ class BackupHistory {
 
 }  // namespace
 
+std::expected<HistoryEntry, Failure> entry_of_event(const std::string& type, const Json& change) {
+  HistoryEntry entry{.version = {}, .deleted = type != "put"};
+  if (entry.deleted) {
+    entry.version.key = TRY(bytes_in(change, "key", "key_encoding"));
+    entry.version.revision = number_in(change, "mod_revision");
+  } else {
+    entry.version = TRY(Version::of(change));
+  }
+  if (auto before = Version::of(change.value("prev", Json()))) entry.replaced = *std::move(before);
+  return entry;
+}
+
 Result<Period> parse_period(std::string_view text) {
   const std::size_t dots = text.find("..");
   const std::string_view from = trimmed(text.substr(0, dots));
@@ -121,11 +124,8 @@ std::expected<void, Failure> history_in_cluster(const Selection& selection, cons
     take(entry);
   };
   const auto take_event = [&](const std::string& type, const Json& change) -> WatchGoesOn {
-    auto entry = TRY(entry_of_event(type, change));
-    if (const auto before = Version::of(change.value("prev", Json()))) {
-      if (selection.is_one_key() && !first) show({*before});
-      entry.replaced = *before;
-    }
+    const auto entry = TRY(entry_of_event(type, change));
+    if (entry.replaced && selection.is_one_key() && !first) show({*entry.replaced});
     show(entry);
     return true;
   };

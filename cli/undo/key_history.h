@@ -28,7 +28,14 @@ struct HistoryEntry {
   std::optional<backup::Interval> time{};
   std::optional<backup::Author> author{};
   std::optional<Version> replaced{};  // the version before the change, if it is known
+
+  // Returns whether there was such a version, which is not known.
+  bool lacks_replaced() const { return !replaced && (deleted || version.number > 1); }
 };
+
+// Reads an event of a watch.
+std::expected<HistoryEntry, Failure> entry_of_event(const std::string& type, const Json& change);
+
 using TakeEntry = std::function<void(const HistoryEntry&)>;
 
 // These functions pass the changes to `take`, the oldest first. The history of a single key begins

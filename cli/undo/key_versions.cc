@@ -23,6 +23,8 @@ class PagedVersions {
     return true;
   }
   std::uint64_t revision() const { return number_in(page_, "revision"); }
+  // Includes those of later pages.
+  std::uint64_t count() const { return number_in(page_, "count"); }
 
   std::expected<std::optional<Version>, Failure> next() {
     while (at_ == list_in(page_, "kvs").size()) {
@@ -53,7 +55,8 @@ std::expected<KeysAt, Failure> part_in_cluster(Client& client, const Selection& 
       first.error().hint = "a backup may still have this revision: add --from URL";
     return std::unexpected(first.error());
   }
-  return KeysAt{revision.value_or(pages->revision()), [pages] { return pages->next(); }};
+  return KeysAt{revision.value_or(pages->revision()), [pages] { return pages->next(); },
+                pages->count()};
 }
 
 KeysAt part_in_store(const kv::Store& store, const Selection& part) {
@@ -65,10 +68,11 @@ KeysAt part_in_store(const kv::Store& store, const Selection& part) {
 }
 
 KeysAt one_after_another(const KeysAt& first, const KeysAt& second) {
-  return {first.revision, [first, second] {
-            auto version = first.next();
-            return !version || *version ? version : second.next();
-          }};
+  const auto next = [first, second] {
+    auto version = first.next();
+    return !version || *version ? version : second.next();
+  };
+  return {first.revision, next, first.count + second.count};
 }
 
 }  // namespace
@@ -112,6 +116,13 @@ std::expected<KeysAt, Failure> keys_in_cluster(Client& client, const Selection& 
     second = part_in_cluster(client, parts.back(), std::nullopt);
   if (!second) return second;
   return one_after_another(*first, *second);
+}
+
+std::expected<std::uint64_t, Failure> revision_in_cluster(Client& client,
+                                                          const Selection& selection,
+                                                          std::optional<std::uint64_t> revision) {
+  const auto one_key = TRY(part_in_cluster(client, {selection.key, Reach::kKey}, revision));
+  return one_key.revision;
 }
 
 KeysAt keys_in_store(const kv::Store& store, const Selection& selection) {

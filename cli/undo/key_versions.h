@@ -52,12 +52,28 @@ struct KeysAt {
   std::uint64_t revision = 0;
   // Returns the keys in ascending order, and then nullopt.
   std::function<std::expected<std::optional<Version>, Failure>()> next{};
+  // From a cluster: the number of the selected keys at that revision, also if next() omits some.
+  std::uint64_t count = 0;
 };
 
 // Reads page by page, at the present if `revision` is nullopt. The client must outlive the result.
 std::expected<KeysAt, Failure> keys_in_cluster(Client& client, const Selection& selection,
                                                std::optional<std::uint64_t> revision);
+// Returns the newest revision, or checks that the given one exists.
+std::expected<std::uint64_t, Failure> revision_in_cluster(Client& client,
+                                                          const Selection& selection,
+                                                          std::optional<std::uint64_t> revision);
 KeysAt keys_in_store(const kv::Store& store, const Selection& selection);
+
+// Returns a KeysAt::next for one member of the values in a map by key. It keeps the pointer.
+template <typename MapPointer, typename Value>
+auto versions_in(MapPointer keys, std::optional<Version> Value::* member) {
+  return [keys, member, at = keys->cbegin()]() mutable -> std::optional<Version> {
+    while (at != keys->cend() && !(at->second.*member)) ++at;
+    if (at == keys->cend()) return std::nullopt;
+    return (at++)->second.*member;
+  };
+}
 
 // A key whose value or lease differs. One of the two may be missing.
 struct Difference {

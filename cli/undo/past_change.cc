@@ -48,19 +48,22 @@ std::expected<PastChange, Failure> PastChange::read(const Selection& selection,
                                                     const Context& context) {
   PastChange change;
   change.revision_before_ = revisions.first() - 1;
+  change.revision_now_ = TRY(revision_in_cluster(context.client, selection, std::nullopt));
   bool lacks_old_value = false;
   const TakeEntry take = [&](const HistoryEntry& entry) {
     const Version& version = entry.version;
-    if (revisions.contains(version.revision)) {
-      Key& key = change.keys_.try_emplace(version.key, Key{entry.replaced}).first->second;
-      lacks_old_value |= !entry.replaced && (entry.deleted || version.number > 1);
-      key.revision = entry.deleted ? 0 : version.revision;
-    } else if (const auto known = change.keys_.find(version.key); known != change.keys_.end()) {
-      known->second.has_other_writes = true;
-    }
+    const bool is_own = revisions.contains(version.revision);
+    if (!is_own && !change.keys_.contains(version.key)) return;
+    Key& key = change.keys_.try_emplace(version.key, Key{entry.replaced}).first->second;
+    key.present = entry.deleted ? std::nullopt : std::optional(version);
+    key.has_other_writes |= !is_own;
+    if (!is_own) return;
+    lacks_old_value |= entry.lacks_replaced();
+    key.revision = entry.deleted ? 0 : version.revision;
   };
   // Up to the present, because a key that was created and deleted since looks unchanged.
-  const Period period{backup::Point{.revision = change.revision_before_}, {}};
+  const Period period{backup::Point{.revision = change.revision_before_},
+                      {.revision = change.revision_now_}};
   for (const Selection& part : selection.parts()) {
     auto read = history_in_cluster(part, period, /*wants_replaced=*/true, context, take);
     if (read && lacks_old_value) {
@@ -80,14 +83,6 @@ std::expected<PastChange, Failure> PastChange::read(const Selection& selection,
       Failure{ExitCode::kNotFound,
               "revision " + revisions.text() + " has changed no key of " + in_quotes(selection.key),
               "'anchorctl history KEY --prefix' shows the revisions"});
-}
-
-KeysAt PastChange::replaced() const {
-  return {revision_before_, [this, at = keys_.begin()]() mutable -> std::optional<Version> {
-            while (at != keys_.end() && !at->second.replaced) ++at;
-            if (at == keys_.end()) return std::nullopt;
-            return (at++)->second.replaced;
-          }};
 }
 
 bool PastChange::is_last_for(const Difference& difference) const {

@@ -40,22 +40,28 @@ class PastChange {
                                                  const Revisions& revisions,
                                                  const Context& context);
 
-  // Returns the keys that the change has replaced or deleted, as they were before it. This object
-  // must outlive the result.
-  KeysAt replaced() const;
-  bool concerns(const std::string& key) const { return keys_.contains(key); }
+  // Return the keys of the change, as they were before it and as they are now. This object must
+  // outlive the results.
+  KeysAt replaced() const { return versions(revision_before_, &Key::replaced); }
+  KeysAt present() const { return versions(revision_now_, &Key::present); }
   // Returns whether the key, whose present is `before`, is as the change has left it.
-  // Requires: concerns() that key.
+  // Requires: it is a key of the change.
   bool is_last_for(const Difference& difference) const;
 
  private:
   struct Key {
     std::optional<Version> replaced{};
+    std::optional<Version> present{};
     std::uint64_t revision = 0;     // that the change has left; zero if it has deleted the key
     bool has_other_writes = false;  // between the revisions
   };
 
+  KeysAt versions(std::uint64_t revision, std::optional<Version> Key::* state) const {
+    return {revision, versions_in(&keys_, state)};
+  }
+
   std::uint64_t revision_before_ = 0;
+  std::uint64_t revision_now_ = 0;
   std::map<std::string, Key> keys_;
 };
 

@@ -1,6 +1,7 @@
 #include <utility>
 
 #include "cli/backup/typed_time.h"
+#include "cli/undo/changed_keys.h"
 #include "cli/undo/key_history.h"
 #include "cli/undo/value_display.h"
 #include "cli/verbs/verbs.h"
@@ -142,8 +143,7 @@ struct DiffVerb final : Verb {
   bool asks_servers() const override { return !source_flags.url; }
   VerbResult run(const Context& context) const override;
 
-  using Sides = std::expected<std::pair<undo::KeysAt, undo::KeysAt>, Failure>;
-  Sides sides_in_cluster(const backup::Point& from, const Context& context) const;
+  using Sides = std::expected<undo::Sides, Failure>;
   Sides sides_in_backup(const backup::Point& from, const Context& context) const;
   undo::Selection selection() const {
     return {key, is_prefix ? undo::Reach::kPrefix : undo::Reach::kFolder};
@@ -156,13 +156,6 @@ struct DiffVerb final : Verb {
   backup::SourceFlags source_flags;
 };
 
-DiffVerb::Sides DiffVerb::sides_in_cluster(const backup::Point& from,
-                                           const Context& context) const {
-  const auto before = TRY(undo::keys_in_cluster(context.client, selection(), from.revision));
-  const auto after = TRY(undo::keys_in_cluster(context.client, selection(), period.to.revision));
-  return std::pair(before, after);
-}
-
 DiffVerb::Sides DiffVerb::sides_in_backup(const backup::Point& from, const Context& context) const {
   const auto source = TRY(backup::Source::open(source_flags, context, period.last_time()));
   auto first = TRY(source.replay_to(from));
@@ -170,13 +163,14 @@ DiffVerb::Sides DiffVerb::sides_in_backup(const backup::Point& from, const Conte
   const std::string first_text = backup::describe_state(first);
   const auto second = TRY(source.replay_to(period.to, std::move(first)));
   print_note("comparing " + first_text + " with " + backup::describe_state(second), context);
-  return std::pair(before, undo::keys_in_store(second.store(), selection()));
+  return undo::Sides{before, undo::keys_in_store(second.store(), selection())};
 }
 
 VerbResult DiffVerb::run(const Context& context) const {
   const backup::Point from = period.from.value_or(backup::Point());
-  const Sides sides =
-      source_flags.url ? sides_in_backup(from, context) : sides_in_cluster(from, context);
+  const Sides sides = source_flags.url ? sides_in_backup(from, context)
+                                       : undo::keys_between(context.client, selection(),
+                                                            from.revision, period.to.revision);
   if (!sides) return std::unexpected(sides.error());
   const auto& [before, after] = *sides;
   undo::JsonListPrinter list(

@@ -4,6 +4,7 @@
 
 #include "cli/backup/backup_source.h"
 #include "cli/config/source_folder.h"
+#include "cli/undo/changed_keys.h"
 #include "cli/undo/past_change.h"
 #include "cli/undo/value_display.h"
 #include "cli/undo/write_plan.h"
@@ -43,8 +44,9 @@ SkipText skip_text(Skip skip) {
 
 struct PastKeys {
   undo::KeysAt keys;
+  undo::KeysAt present;  // both may omit keys that the revert would leave alone
   bool of_unrelated_cluster = false;
-  std::unique_ptr<const undo::PastChange> undone{};  // with --undo; `keys` points into it
+  std::unique_ptr<const undo::PastChange> undone{};  // with --undo; both point into it
 };
 
 struct ShownRevert {
@@ -137,8 +139,8 @@ bool RevertVerb::is_excluded(std::string_view key) const {
 std::expected<PastKeys, Failure> RevertVerb::past_keys(const Context& context) const {
   if (!undone_revisions.empty()) return keys_before_change(context);
   if (source_flags.url) return keys_in_backup(context);
-  auto keys = TRY(undo::keys_in_cluster(context.client, selection(), to.revision));
-  return PastKeys{std::move(keys)};
+  auto sides = TRY(undo::keys_between(context.client, selection(), to.revision, std::nullopt));
+  return PastKeys{std::move(sides.before), std::move(sides.after)};
 }
 
 std::expected<PastKeys, Failure> RevertVerb::keys_before_change(const Context& context) const {
@@ -155,7 +157,9 @@ std::expected<PastKeys, Failure> RevertVerb::keys_before_change(const Context& c
   auto change = TRY(undo::PastChange::read(selection(), undone_revisions, context));
   auto undone = std::make_unique<const undo::PastChange>(std::move(change));
   undo::KeysAt keys = undone->replaced();
-  return PastKeys{.keys = std::move(keys), .undone = std::move(undone)};
+  undo::KeysAt present = undone->present();
+  return PastKeys{
+      .keys = std::move(keys), .present = std::move(present), .undone = std::move(undone)};
 }
 
 std::expected<PastKeys, Failure> RevertVerb::keys_in_backup(const Context& context) const {
@@ -173,7 +177,8 @@ std::expected<PastKeys, Failure> RevertVerb::keys_in_backup(const Context& conte
   }
   const bool related = running == replay.cluster_id() || is_successor(running, replay.cluster_id());
   print_note("the values are those of " + backup::describe_state(replay), context);
-  return PastKeys{undo::keys_in_store(replay.store(), selection()), !related};
+  auto present = TRY(undo::keys_in_cluster(context.client, selection(), std::nullopt));
+  return PastKeys{undo::keys_in_store(replay.store(), selection()), std::move(present), !related};
 }
 
 void RevertVerb::print_difference(const undo::Difference& difference, Skip skip,
@@ -198,8 +203,8 @@ void RevertVerb::print_difference(const undo::Difference& difference, Skip skip,
 std::expected<ShownRevert, Failure> RevertVerb::show_plan(const Context& context) const {
   const auto past = TRY(past_keys(context));
   const undo::PastChange* const undone = past.undone.get();
-  const auto present = TRY(undo::keys_in_cluster(context.client, selection(), std::nullopt));
-  bool any_past_key = false;
+  const undo::KeysAt& present = past.present;
+  bool any_past_key = past.keys.count > 0;
   bool any_difference = false;
   const undo::KeysAt past_versions{past.keys.revision, [&] {
                                      auto version = past.keys.next();
@@ -213,7 +218,7 @@ std::expected<ShownRevert, Failure> RevertVerb::show_plan(const Context& context
   const auto take = [&](const undo::Difference& difference) -> std::expected<void, Failure> {
     any_difference = true;
     const std::string& key = difference.key();
-    if (is_excluded(key) || (undone != nullptr && !undone->concerns(key))) return {};
+    if (is_excluded(key)) return {};
     const bool is_changed = undone != nullptr && !undone->is_last_for(difference);
     const auto skip = TRY(is_changed ? Skip::kChangedSince : shown.plan.add(difference));
     if (skip != Skip::kNone) shown.skipped[skip].add(key);

@@ -4,6 +4,8 @@ import base64
 import json
 import os
 import pty
+import random
+import re
 import subprocess
 
 from harness import ENVIRONMENT, PROGRAMS, BackupCase, ask, eventually, next_second
@@ -176,6 +178,70 @@ class OnBackup(OnCluster):
         # The printed time of a change is the moment before it.
         self.past("revert", "a", "--exact", "--to", changes[1]["time"], "--yes")
         self.assertEqual(self.ctl("get", "a").out, "1\n")
+
+
+class AmongManyKeys(BackupCase):
+    """Among more than a page of keys, few changes are read from the history."""
+
+    def setUp(self):
+        super().setUp()
+        self.start_cluster()
+        self.port = self.servers[0].port
+        lines = "".join(json.dumps({"key": f"p/{i}", "value": "0"}) + "\n" for i in range(3000))
+        self.ctl("import", "-", given=lines.encode())
+
+    def state(self):
+        revision, items = self.servers[0].keys()
+        return revision, {i["key"]: i["value"] for i in items if i["key"] != "p.other"}
+
+    def lists(self):
+        metrics = ask(self.port, "GET", "/metrics")[1].decode()
+        counts = re.findall(r'^anchor_http_requests_total.*"/kv/".* (\d+)$', metrics, re.M)
+        return sum(map(int, counts))
+
+    def diff(self, first, second):
+        shown = json.loads(self.ctl("diff", "p", "--rev", f"{first}..{second}", "-o", "json").out)
+        return [
+            (c["key"], *(c[side] and c[side]["value"] for side in ("before", "after")))
+            for c in shown["changes"]
+        ]
+
+    def test_diff_and_revert_agree_with_the_lists(self):
+        choose = random.Random(1).choice
+        states = [self.state()]
+        for _ in range(8):
+            for _ in range(6):
+                key = choose(["p", "p.other", "p/1", "p/2", "p/3", "p/new", "p/2999"])
+                ask(self.port, choose(["PUT", "PUT", "DELETE"]), f"/kv/{key}", choose("01"))
+            states.append(self.state())
+        for _ in range(12):
+            (first, old), (second, new) = choose(states), choose(states)
+            pairs = [(key, old.get(key), new.get(key)) for key in sorted(old | new)]
+            self.assertEqual(self.diff(first, second), [p for p in pairs if p[1] != p[2]])
+        for revision, old in states[:3]:
+            self.ctl("revert", "p", "--to", revision, "--delete", "--yes")
+            self.assertEqual(self.state()[1], old)
+
+    def test_one_change_lists_only_the_first_page(self):
+        old = self.state()[0]
+        new = self.put("p/2999", "1")
+        for arguments, lists in (
+            (("diff", "p/", "--rev", old), 2),
+            (("revert", "p/", "--to", old, "--dry-run"), 2),
+            (("revert", "p/", "--undo", new, "--dry-run"), 2),
+        ):
+            before = self.lists()
+            self.assertIn("p/2999", self.ctl(*arguments).out)
+            self.assertEqual(self.lists() - before, lists, arguments)
+
+    def test_no_change_is_no_missing_key(self):
+        said = self.ctl("revert", "p/", "--to", self.state()[0], "--yes").error
+        self.assertEqual(said, "note: there is nothing to write for 'p/'\n")
+
+    def test_many_changes_are_found_by_lists(self):
+        old = self.state()[0]
+        self.ctl("del", "p/1", "--prefix", "--yes")
+        self.assertEqual(len(self.diff(old, old + 1)), 1111)
 
 
 class Safety(BackupCase):
