@@ -19,6 +19,7 @@ bench_usage() {
                            count the instructions of a put, also for other versions
   bench idle [OPTIONS] [DIRECTORY...]
                            measure the CPU time of idle servers, also for other versions
+  bench growth [OPTIONS]   find requests and commands whose cost grows with the data
   bench overload           measure a cluster under up to ten times the load that it can handle
   bench neighbours [OPTIONS]
                            measure a quiet client beside greedy ones, on anchor and on etcd
@@ -121,7 +122,7 @@ cmd_bench() {
       ;;
     cpu) install_missing linux-perf time ;;
     failover) targets=(anchor bench_failover) ;;
-    idle | overload | listing | stalls | metrics) ;;
+    growth | idle | overload | listing | stalls | metrics) ;;
     *) fail "bench: unknown measurement '$1'; see ./dev bench help" ;;
   esac
   build release "${targets[@]}"

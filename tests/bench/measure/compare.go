@@ -7,19 +7,25 @@ import (
 )
 
 const comparisonHelp = `./dev bench [etcd] [--rounds 3] [--seconds N] [--before DIRECTORY]
-                   [--only put|get|txn|list|grant|keepalive|watch]
+                   [--only put|get|txn|list|grant|keepalive|watch|idle|event|lock|tool]
 
 Compares anchor with etcd. Each runs with three nodes and its default options, so every write is
 synced. The nodes and the load share one machine and one disk. Each client sends its next request
-to the leader when it has its answer. Clients choose from 10,000 keys or leases at random. Values
-have 256 bytes, and gets are linearizable.
+when it has its answer, to the leader unless the table names a follower. Clients choose from 10,000
+keys or leases at random. Values have 256 bytes, and gets are linearizable. Values of 1 MB are
+random bytes, under 50 keys.
 
 --before names a directory with anchor and anchorctl of another version, which then runs in each
 round too, and gets a table of its own.
 
 With "etcd", both systems get the same load from etcd's Go client (gRPC), for 3 seconds each and
 without lists. An event's latency runs from the put to the watcher. The client's share is its part
-of the CPU time that it and the servers use together.
+of the CPU time that it and the servers use together. A second table has single costs:
+
+- idle: the CPU time that a server uses in a second without clients.
+- event: from a put at a follower until its event there. The next put waits for the event.
+- lock: from the release of a lock at one follower until a client at the other one has it.
+- tool: the CPU time of anchorctl or etcdctl for each of 100,000 keys of "get --prefix".
 
 Otherwise a load takes 8 seconds, and each system is measured through the interface that its users
 have: anchor by anchorctl bench (C++, HTTP/1.1), and etcd by its Go client.
@@ -38,22 +44,50 @@ A run with errors does not count, and makes the command fail.`
 
 // A load is a row of the table.
 type load struct {
-	title, mode          string
+	mode                 string
 	clients, connections int
+	atFollower           bool
+	large                bool // values of 1 MB
 }
 
-const (
-	txnTitle         = "txn: compare a key, put two"
-	etcdsConnections = 16
-)
+func loadOf(mode string, clients, connections int) load {
+	return load{mode: mode, clients: clients, connections: connections}
+}
 
+func (l load) onFollower() load {
+	l.atFollower = true
+	return l
+}
+
+func (l load) withLargeValues() load {
+	l.large = true
+	return l
+}
+
+var loadTitles = map[string]string{
+	"put": "put", "get": "get", "txn": "txn: compare a key, put two", "list": "list of 1,000 keys",
+	"grant": "grant a lease", "keepalive": "renew a lease", "watch": "events to 100 watches",
+}
+
+func (l load) title() string {
+	return loadTitles[l.mode] + choose(l.large, " of 1 MB", "") +
+		choose(l.atFollower, " at a follower", "")
+}
+
+const etcdsConnections = 16
+
+// Large values come last, because the snapshots that they cause would slow down other loads.
 var sameClientLoads = []load{
-	{"put", "put", 1, 1}, {"put", "put", 64, 16}, {"put", "put", 256, 16},
-	{"get", "get", 64, 16},
-	{txnTitle, "txn", 64, 16},
-	{"events to 100 watches", "watch", 16, 16},
-	{"grant a lease", "grant", 64, 16},
-	{"renew a lease", "keepalive", 64, 16},
+	loadOf("put", 1, 1), loadOf("put", 64, 16), loadOf("put", 256, 16),
+	loadOf("put", 1, 1).onFollower(), loadOf("put", 64, 16).onFollower(),
+	loadOf("get", 1, 1), loadOf("get", 64, 16),
+	loadOf("get", 1, 1).onFollower(), loadOf("get", 64, 16).onFollower(),
+	loadOf("txn", 64, 16),
+	loadOf("watch", 16, 16),
+	loadOf("grant", 64, 16),
+	loadOf("keepalive", 1, 1), loadOf("keepalive", 64, 16),
+	loadOf("keepalive", 1, 1).onFollower(), loadOf("keepalive", 64, 16).onFollower(),
+	loadOf("get", 1, 1).withLargeValues(), loadOf("put", 1, 1).withLargeValues(),
 }
 
 var sameClientTable = []line{
@@ -68,13 +102,13 @@ var sameClientTable = []line{
 }
 
 var ownClientLoads = []load{
-	{"put", "put", 1, 1}, {"put", "put", 64, 16}, {"put", "put", 256, 16}, {"put", "put", 256, 256},
-	{"get", "get", 1, 1}, {"get", "get", 64, 16}, {"get", "get", 256, 16}, {"get", "get", 256, 256},
-	{txnTitle, "txn", 64, 16},
-	{"list of 1,000 keys", "list", 16, 16},
-	{"grant a lease", "grant", 64, 16},
-	{"renew a lease", "keepalive", 64, 16},
-	{"events to 100 watches, from 16 writers", "watch", 16, 16},
+	loadOf("put", 1, 1), loadOf("put", 64, 16), loadOf("put", 256, 16), loadOf("put", 256, 256),
+	loadOf("get", 1, 1), loadOf("get", 64, 16), loadOf("get", 256, 16), loadOf("get", 256, 256),
+	loadOf("txn", 64, 16),
+	loadOf("list", 16, 16),
+	loadOf("grant", 64, 16),
+	loadOf("keepalive", 64, 16),
+	loadOf("watch", 16, 16),
 }
 
 var ownClientTable = []line{
@@ -93,17 +127,17 @@ func (l load) forEtcd() load {
 }
 
 func (l load) id() string {
-	return fmt.Sprintf("%s with %d clients over %d connections", l.mode, l.clients, l.connections)
+	return fmt.Sprintf("%s, %d clients, %d connections", l.title(), l.clients, l.connections)
 }
 
 func comparison(sameClient bool) measurement {
 	loads := choose(sameClient, sameClientLoads, ownClientLoads)
+	modes := "put|get|txn|grant|keepalive|watch|" + choose(sameClient, "idle|event|lock|tool", "list")
 	return measurement{
 		help: comparisonHelp,
 		options: options{
 			"rounds": {"3", positive}, "seconds": {choose(sameClient, "3", "8"), positive},
-			"only":   {"", "put|get|txn|grant|keepalive|watch" + choose(sameClient, "", "|list")},
-			"before": {"", ".+"}},
+			"only": {"", modes}, "before": {"", ".+"}},
 		run:  func(r *run) { compareInRounds(r, loads, sameClient) },
 		part: func(c *cluster) { runLoads(c, loads, sameClient) },
 	}
@@ -128,33 +162,62 @@ func compareInRounds(r *run, loads []load, sameClient bool) {
 		}
 	}
 	for _, version := range versions {
-		var rows []figures
-		for _, l := range loads {
-			var anchors, etcds []figures
-			for _, round := range rounds {
-				ours, theirs := find(round[version], l.id()), find(round["etcd"], l.forEtcd().id())
-				if ours != nil && theirs != nil {
-					anchors, etcds = append(anchors, ours), append(etcds, theirs)
-				}
-			}
-			if l.mode == "watch" && !sameClient {
-				l.clients, l.connections = watcherCount, watcherCount
-			}
-			if anchors != nil {
-				rows = append(rows, compared(medians(anchors), medians(etcds)).add("",
-					figures{"title": l.title, "clients": l.clients, "connections": l.connections}))
-			}
-		}
 		fmt.Print(choose(len(versions) > 1, version+":\n\n", ""))
-		printColumns(choose(sameClient, sameClientTable, ownClientTable), rows)
+		printComparison(rounds, version, loads, sameClient)
+	}
+}
+
+// Returns the medians of the rounds that have both subjects; nil if there is none.
+func comparedInRounds(rounds []map[string][]figures, version, ours, etcds string) figures {
+	var own, other []figures
+	for _, round := range rounds {
+		if a, b := find(round[version], ours), find(round["etcd"], etcds); a != nil && b != nil {
+			own, other = append(own, a), append(other, b)
+		}
+	}
+	if own == nil {
+		return nil
+	}
+	return compared(medians(own), medians(other))
+}
+
+func printComparison(rounds []map[string][]figures, version string, loads []load, sameClient bool) {
+	var loadRows, costRows []figures
+	for _, l := range loads {
+		row, title := comparedInRounds(rounds, version, l.id(), l.forEtcd().id()), l.title()
+		if l.mode == "watch" && !sameClient {
+			title += fmt.Sprintf(", from %d writers", l.clients)
+			l.clients, l.connections = watcherCount, watcherCount
+		}
+		if row != nil {
+			loadRows = append(loadRows, row.add("",
+				figures{"title": title, "clients": l.clients, "connections": l.connections}))
+		}
+	}
+	for _, cost := range singleCosts {
+		if row := comparedInRounds(rounds, version, cost.title, cost.title); row != nil {
+			costRows = append(costRows, row.add("", figures{"title": cost.title}))
+		}
+	}
+	if loadRows != nil {
+		printColumns(choose(sameClient, sameClientTable, ownClientTable), loadRows)
+	}
+	if costRows != nil {
+		printColumns(costTable, costRows)
 	}
 }
 
 func runLoads(c *cluster, loads []load, sameClient bool) {
 	c.start(3)
+	selects := func(mode string) bool { return c.has("only", "") || c.has("only", mode) }
+	for _, cost := range singleCosts {
+		if sameClient && selects(cost.mode) {
+			report(cost.title, figures{"time": cost.measure(c)})
+		}
+	}
 	runLoad := choose(sameClient || c.System == "etcd", runClosedLoop, runAnchorctl)
 	for _, l := range loads {
-		if !c.has("only", "") && !c.has("only", l.mode) || c.System == "etcd" && l != l.forEtcd() {
+		if !selects(l.mode) || c.System == "etcd" && l != l.forEtcd() {
 			continue
 		}
 		if f, err := runLoad(c, l, choose(sameClient, time.Second, 2*time.Second)); err != nil {

@@ -1,10 +1,9 @@
 package main
 
 import (
-	"fmt"
-	"os"
-	"path/filepath"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 const idleHelp = `./dev bench idle [OPTION...] [DIRECTORY...]
@@ -46,21 +45,25 @@ func compareIdle(r *run) {
 
 func measureIdle(c *cluster) {
 	c.start(c.number("size"))
+	report("idle", figures{"share": idleShare(c)})
+}
+
+// Returns the mean share of a core that the servers use.
+func idleShare(c *cluster) float64 {
 	settle(c.servers, time.Minute)
 	began, before := time.Now(), scheduledTime(c.servers)
 	time.Sleep(c.seconds("seconds"))
 	share := (scheduledTime(c.servers) - before).Seconds() / time.Since(began).Seconds()
-	report("idle", figures{"share": share / float64(len(c.servers))})
+	return share / float64(len(c.servers))
 }
 
-// Like cpuTime, but exact to the nanosecond, and without threads that have ended.
+// Like cpuTime, but exact to the nanosecond.
 func scheduledTime(servers []*server) (sum time.Duration) {
 	for _, s := range servers {
-		for _, path := range must(filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", s.pid))) {
-			var used time.Duration
-			must(fmt.Sscan(string(must(os.ReadFile(path))), &used))
-			sum += used
-		}
+		var used unix.Timespec
+		// The id that clock_getcpuclockid(3) returns for the process.
+		check(unix.ClockGettime(int32(^s.pid<<3|2), &used))
+		sum += time.Duration(used.Nano())
 	}
 	return sum
 }

@@ -83,7 +83,7 @@ func measureListing(c *cluster) {
 
 	puts := func(phase string) {
 		progress("puts: %s", phase)
-		words := c.bench(load{"", "put", 64, 4}, c.endpoints(), time.Second, c.seconds("seconds"))
+		words := c.bench(loadOf("put", 64, 4), c.endpoints(), time.Second, c.seconds("seconds"))
 		result, err := runBench(append(words, "--rate", c.Options["rate"])...)
 		report("result", figures{}.add(phase+".", result))
 		check(err)

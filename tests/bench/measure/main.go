@@ -38,7 +38,7 @@ func measurements() map[string]measurement {
 		"failover": failover(), "kubernetes": kubernetes(), "listing": listing(),
 		"metrics": metrics(), "neighbours": neighbours(), "objects": objects(),
 		"instructions": instructions(), "overload": overload(), "stalls": stalls(),
-		"conditions": conditions(), "idle": idleCost(),
+		"conditions": conditions(), "idle": idleCost(), "growth": growth(),
 	}
 }
 

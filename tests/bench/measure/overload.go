@@ -61,7 +61,7 @@ func measureOverload(c *cluster) {
 		fail("the cluster has no leader")
 	}
 	put := func(clients int, flags ...string) figures {
-		l := load{"", "put", clients, 256}
+		l := loadOf("put", clients, 256)
 		words := append(c.bench(l, c.endpoints(), 2*time.Second, c.seconds("seconds")), flags...)
 		// Refusals are expected.
 		f, err := runBench(append([]string{"nice", "-n", "10"}, words...)...)

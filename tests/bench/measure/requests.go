@@ -18,12 +18,16 @@ const (
 	valueBytes   = 256
 	listedKeys   = 1000
 	watcherCount = 100
+
+	largeKeyCount   = 50
+	largeValueBytes = 1_000_000
 )
 
 // A closedLoop sends the requests of `anchorctl bench` through etcd's Go client.
 type closedLoop struct {
 	mode        string
 	connections []*clientv3.Client
+	keys        int
 	value       string
 	leases      []clientv3.LeaseID // to keep alive
 	tally       *tally
@@ -33,15 +37,31 @@ type closedLoop struct {
 
 func keyName(i int) string { return fmt.Sprintf("bench-%012d", i) }
 
-// Returns the figures of a load on the leader. The CPU time is that of all servers.
-func runClosedLoop(c *cluster, l load, warmup time.Duration) (figures, error) {
-	leader := []string{c.leader().address}
-	p := &closedLoop{mode: l.mode, tally: newTally(l.mode)}
-	p.connections = connect(l.connections, leader)
-	defer disconnect(p.connections)
-	for len(p.value) < valueBytes {
-		p.value += string(rune('a' + rand.Intn(26)))
+func smallText() string {
+	letters := make([]byte, valueBytes)
+	for i := range letters {
+		letters[i] = byte('a' + rand.Intn(26))
 	}
+	return string(letters)
+}
+
+// Text would make anchor begin to compress in the middle of a measurement.
+func largeRandomValue() string {
+	value := make([]byte, largeValueBytes)
+	must(rand.New(rand.NewSource(1)).Read(value))
+	return string(value)
+}
+
+// Returns the figures of a load on one server. The CPU time is that of all servers.
+func runClosedLoop(c *cluster, l load, warmup time.Duration) (figures, error) {
+	leader := c.leader()
+	endpoint := []string{choose(l.atFollower, c.others(leader)[0], leader).address}
+	p := &closedLoop{mode: l.mode, keys: keyCount, value: smallText(), tally: newTally(l.mode)}
+	if l.large {
+		p.keys, p.value = largeKeyCount, largeRandomValue()
+	}
+	p.connections = connect(l.connections, endpoint)
+	defer disconnect(p.connections)
 	p.prepare()
 	p.begin = time.Now().Add(warmup)
 	p.end = p.begin.Add(c.seconds("seconds"))
@@ -49,7 +69,7 @@ func runClosedLoop(c *cluster, l load, warmup time.Duration) (figures, error) {
 	watchers, senders := choose(l.mode == "watch", watcherCount, 0), p.connections
 	if watchers > 0 && c.Name != "etcd" {
 		// anchor's writers have connections of their own too.
-		senders = connect(l.connections, leader)
+		senders = connect(l.connections, endpoint)
 		defer disconnect(senders)
 	}
 	wait := inBackground(func() {
@@ -78,8 +98,8 @@ func (p *closedLoop) prepare() {
 	if p.mode == "put" || p.mode == "grant" || p.mode == "watch" {
 		return
 	}
-	p.leases = make([]clientv3.LeaseID, keyCount)
-	forEach(keyCount, 128, func(worker, item int) {
+	p.leases = make([]clientv3.LeaseID, p.keys)
+	forEach(p.keys, 128, func(worker, item int) {
 		if c := p.connections[worker%len(p.connections)]; p.mode == "keepalive" {
 			p.leases[item] = must(c.Grant(context.Background(), 600)).ID
 		} else {
@@ -91,7 +111,7 @@ func (p *closedLoop) prepare() {
 // Sends one request after another until the end.
 func (p *closedLoop) send(c *clientv3.Client, random *rand.Rand) {
 	for sent := time.Now(); sent.Before(p.end); sent = time.Now() {
-		item := random.Intn(keyCount - choose(p.mode == "list", listedKeys, 0))
+		item := random.Intn(p.keys - choose(p.mode == "list", listedKeys, 0))
 		err := within(requestTimeout,
 			func(ctx context.Context) error { return p.call(ctx, c, item) })
 		if now := time.Now(); p.mode == "watch" {
