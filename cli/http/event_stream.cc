@@ -2,11 +2,13 @@
 
 #include <utility>
 
+#include "core/kv/types/limits.h"
+
 namespace anchor::cli {
 namespace {
 
-// Enough for two key-values of 1 MiB in base64.
-constexpr std::size_t kLongestLine = 16 << 20;
+// An event has up to two keys and values, and JSON writes a control character as six bytes.
+constexpr std::size_t kLongestLine = (kv::kKeyBytes + kv::kLargeValueBytes) * 2 * 6 + 1024;
 
 }  // namespace
 
@@ -15,12 +17,16 @@ bool EventStream::feed(std::string_view bytes) {
     const std::size_t end = bytes.find('\n');
     if (end == std::string_view::npos) {
       rest_ += bytes;
-      return rest_.size() <= kLongestLine;
+      return !has_overflowed();
     }
     rest_ += bytes.substr(0, end);
     bytes.remove_prefix(end + 1);
     if (!take_line(std::exchange(rest_, {}))) return false;
   }
+}
+
+bool EventStream::has_overflowed() const {
+  return rest_.size() > kLongestLine;
 }
 
 bool EventStream::take_line(std::string_view line) {

@@ -23,6 +23,8 @@ class EventStream {
   // Parses the next bytes. Returns false if the stream should be closed: `take` has stopped it, or
   // a line is too long to come from anchor.
   bool feed(std::string_view bytes);
+  // Returns whether a line was too long.
+  bool has_overflowed() const;
 
  private:
   bool take_line(std::string_view line);

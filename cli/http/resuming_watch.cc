@@ -158,7 +158,10 @@ std::expected<void, Failure> follow_changes(Client& client, const WatchQuery& qu
     const auto feed = [&](std::string_view bytes) {
       link.heard();
       if (query.heard) query.heard();
-      return stream.feed(bytes);
+      const bool reads_on = stream.feed(bytes);
+      // On a new connection, the line would be too long again.
+      if (stream.has_overflowed()) goes_on = std::unexpected(foreign_reply("event"));
+      return reads_on;
     };
     Target target("/watch");
     target.add(query.prefix ? "prefix" : "key", query.key);

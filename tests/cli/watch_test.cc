@@ -37,6 +37,14 @@ TEST(EventStream, ParsesEventsThatArriveByteByByte) {
   EXPECT_EQ(seen, (std::vector<std::string>{"5 put {}", "  next"}));
 }
 
+TEST(Watch, FailsAtLineThatIsTooLongInsteadOfConnectingAgain) {
+  FakeNode node(
+      [&](const io::HttpRequest&) { return response(200, "data: " + std::string(20 << 20, 'x')); });
+  node.hide_members();
+  const CliResult result = run_cli({"watch", "a", "--rev", "5", "--endpoints", node.endpoint()});
+  EXPECT_EQ(result.code, ExitCode::kFailed);
+}
+
 TEST(Watch, ContinuesWithinInterruptedRevision) {
   int asked = 0;
   FakeNode node([&](const io::HttpRequest&) {
