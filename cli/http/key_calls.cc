@@ -11,6 +11,8 @@
 namespace anchor::cli {
 namespace {
 
+// A page is also limited to 4 MiB.
+constexpr std::uint64_t kPageKeys = 1000;
 // Enough for any configuration, and little delay before the first key of a long list.
 constexpr std::size_t kAheadBytes = 64 << 20;
 constexpr const char* kLongerHistoryHint =

@@ -33,9 +33,6 @@ struct ReadOptions {
 // begins again with read_whole_list(). If it is lost later, next() fails.
 class KeyPages {
  public:
-  // A page is also limited to 4 MiB.
-  static constexpr std::uint64_t kPageKeys = 1000;
-
   struct Query {
     std::string prefix{};
     std::string start{};  // the first key; empty for all with the prefix

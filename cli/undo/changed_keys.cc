@@ -6,15 +6,14 @@
 #include <string>
 #include <utility>
 
-#include "cli/http/key_calls.h"
 #include "cli/http/resuming_watch.h"
 #include "cli/undo/key_history.h"
 
 namespace anchor::cli::undo {
 namespace {
 
-// An event has two values and costs more than a key of a list. With this share, the changes that
-// are read in vain add about a third to the time of the two lists.
+// An event has two values, and costs about as much as a key in both lists. So the changes that are
+// read in vain add about a quarter to the time of the lists.
 constexpr std::uint64_t kKeysPerEvent = 4;
 // The changes stay in memory, while lists are read page by page.
 constexpr std::size_t kChangedBytesMost = 64 << 20;
@@ -26,7 +25,8 @@ class ChangedKeys {
 
   // Returns false if the changes are too many, or lack an old value.
   bool add(HistoryEntry entry) {
-    bytes_ += entry.version.key.size() + entry.version.value.size();
+    bytes_ +=
+        sizeof(States::value_type) + 3 * entry.version.key.size() + entry.version.value.size();
     if (events_left_-- == 0 || entry.lacks_replaced()) return false;
     const auto [known, is_new] = keys_->try_emplace(entry.version.key);
     Difference& states = known->second;
@@ -78,11 +78,10 @@ std::expected<Sides, Failure> keys_between(Client& client, const Selection& sele
                                            std::optional<std::uint64_t> to) {
   Sides sides;
   sides.before = TRY(keys_in_cluster(client, selection, from));
-  // Up to here, a list is one request.
-  if (sides.before.count > KeyPages::kPageKeys) {
+  if (sides.before.has_more_pages) {
     const auto end = TRY(revision_in_cluster(client, selection, to));
     const auto [first, last] = std::minmax(sides.before.revision, end);
-    ChangedKeys changed(sides.before.count / kKeysPerEvent);
+    ChangedKeys changed(1 + sides.before.count / kKeysPerEvent);
     const auto read = [&](const Selection& part) {
       return read_changes(client, part, first, last, changed);
     };

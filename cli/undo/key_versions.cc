@@ -25,6 +25,7 @@ class PagedVersions {
   std::uint64_t revision() const { return number_in(page_, "revision"); }
   // Includes those of later pages.
   std::uint64_t count() const { return number_in(page_, "count"); }
+  bool has_more() const { return page_.value("more", Json()) == true; }
 
   std::expected<std::optional<Version>, Failure> next() {
     while (at_ == list_in(page_, "kvs").size()) {
@@ -56,7 +57,7 @@ std::expected<KeysAt, Failure> part_in_cluster(Client& client, const Selection& 
     return std::unexpected(first.error());
   }
   return KeysAt{revision.value_or(pages->revision()), [pages] { return pages->next(); },
-                pages->count()};
+                pages->count(), pages->has_more()};
 }
 
 KeysAt part_in_store(const kv::Store& store, const Selection& part) {
@@ -72,7 +73,8 @@ KeysAt one_after_another(const KeysAt& first, const KeysAt& second) {
     auto version = first.next();
     return !version || *version ? version : second.next();
   };
-  return {first.revision, next, first.count + second.count};
+  return {first.revision, next, first.count + second.count,
+          first.has_more_pages || second.has_more_pages};
 }
 
 }  // namespace

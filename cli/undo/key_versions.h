@@ -54,6 +54,7 @@ struct KeysAt {
   std::function<std::expected<std::optional<Version>, Failure>()> next{};
   // From a cluster: the number of the selected keys at that revision, also if next() omits some.
   std::uint64_t count = 0;
+  bool has_more_pages = false;  // next() needs further requests
 };
 
 // Reads page by page, at the present if `revision` is nullopt. The client must outlive the result.

@@ -47,6 +47,12 @@ class OnCluster(BackupCase):
             self.assertEqual([change["mod_revision"] for change in changes], revisions, arguments)
         self.past("history", "nothing", code=3)
 
+    def test_history_has_the_largest_values_that_need_most_escapes(self):
+        for byte in (b"\0", b"\1"):
+            self.put("a", byte * (3 << 19), "--large")
+        changes = self.past_json("history", "a")["changes"]
+        self.assertEqual([len(change["value"]) for change in changes], [3 << 19] * 2)
+
     def test_diff_and_export_read_earlier_revisions(self):
         for key in ("p/changed", "p/deleted", "p/same"):
             old = self.put(key, "old")
@@ -233,6 +239,13 @@ class AmongManyKeys(BackupCase):
             before = self.lists()
             self.assertIn("p/2999", self.ctl(*arguments).out)
             self.assertEqual(self.lists() - before, lists, arguments)
+
+    def test_few_large_values_are_not_all_listed_either(self):
+        old = [self.put(f"large/{i}", os.urandom(1 << 20)) for i in range(12)][-1]
+        self.put("large/9", "small")
+        before = self.lists()
+        self.assertIn("large/9", self.ctl("diff", "large/", "--rev", old).out)
+        self.assertEqual(self.lists() - before, 2)
 
     def test_no_change_is_no_missing_key(self):
         said = self.ctl("revert", "p/", "--to", self.state()[0], "--yes").error

@@ -23,7 +23,7 @@ namespace anchor {
 struct WatchIdTag;
 using WatchId = Strong<WatchIdTag>;
 
-// What a watch shows: the changes of one key, or of all keys with a prefix.
+// What a watch shows: the changes of one key, of all keys with a prefix, or of a range.
 struct WatchedKeys {
   std::string key;
   bool prefix = false;
@@ -207,7 +207,7 @@ class Watches {
   std::size_t changes_per_read_;
   std::size_t visits_;
   std::size_t visits_left_ = 0;
-  // A search of ranges has found too many in this call. No visit pays for that, so it happens once.
+  // A search that finds too many ranges uses up no visits. After one, others give up sooner.
   bool search_has_failed_ = false;
   std::vector<std::uint64_t> found_;  // by the last search
   // For one call. It must exceed what an ordinary step changes, or the backlog would never end.
