@@ -210,11 +210,15 @@ func printComparison(rounds []map[string][]figures, version string, loads []load
 func runLoads(c *cluster, loads []load, sameClient bool) {
 	c.start(3)
 	selects := func(mode string) bool { return c.has("only", "") || c.has("only", mode) }
-	for _, cost := range singleCosts {
-		if sameClient && selects(cost.mode) {
-			report(cost.title, figures{"time": cost.measure(c)})
+	measureCosts := func(addsData bool) {
+		for _, cost := range singleCosts {
+			if sameClient && selects(cost.mode) && cost.addsData == addsData {
+				report(cost.title, figures{"time": cost.measure(c)})
+			}
 		}
 	}
+	measureCosts(false)
+	defer measureCosts(true)
 	runLoad := choose(sameClient || c.System == "etcd", runClosedLoop, runAnchorctl)
 	for _, l := range loads {
 		if !selects(l.mode) || c.System == "etcd" && l != l.forEtcd() {

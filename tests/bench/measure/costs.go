@@ -21,11 +21,12 @@ const (
 var singleCosts = []struct {
 	mode, title string
 	measure     func(*cluster) float64
+	addsData    bool // so it runs after the loads
 }{
-	{"idle", "an idle server's CPU time in a second", idleShare},
-	{"event", "from a put to its event at a follower", timeEvent},
-	{"lock", "a lock changes hands through followers", timeHandover},
-	{"tool", "the tool's CPU time for a key of `get --prefix`", timeTool},
+	{"idle", "an idle server's CPU time in a second", idleShare, false},
+	{"event", "from a put to its event at a follower", timeEvent, false},
+	{"lock", "a lock changes hands through followers", timeHandover, false},
+	{"tool", "the tool's CPU time for a key of `get --prefix`", timeTool, true},
 }
 
 var costTable = []line{{"cost", "{title}"}, {"in us", pair("time/us")}, {"ratio", "{ratio.time}"}}

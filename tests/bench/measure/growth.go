@@ -23,7 +23,10 @@ locks, users and roles. Both get the requests and commands of tests/bench/measur
 
 A cost is the CPU time of the servers and of anchorctl, as the median of the repetitions. A longer
 answer may cost more, so the table is sorted by the growth beyond that of the answer. Steps that
-concern all data come last.`
+concern all data come last; --rows 1000 shows all steps.
+
+It leaves out the commands that run until they are ended or ask no server, such as top, mirror and
+backup, and the hashing of passwords.`
 
 //go:embed growth_steps.txt
 var growthSteps string
@@ -133,8 +136,9 @@ func (s *sweep) keepFields(answer []byte) {
 	if len(answer) > 1000 {
 		return
 	}
-	for _, match := range jsonField.FindAllSubmatch(answer, -1) {
-		s.fields[string(match[1])] = string(match[2])
+	matches := jsonField.FindAllSubmatch(answer, -1)
+	for i := len(matches) - 1; i >= 0; i-- {
+		s.fields[string(matches[i][1])] = string(matches[i][2])
 	}
 }
 
