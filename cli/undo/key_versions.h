@@ -66,9 +66,9 @@ std::expected<std::uint64_t, Failure> revision_in_cluster(Client& client,
                                                           std::optional<std::uint64_t> revision);
 KeysAt keys_in_store(const kv::Store& store, const Selection& selection);
 
-// Returns a KeysAt::next for one member of the values in a map by key. It keeps the pointer.
+// Returns a KeysAt::next for one member of the values in a map by key. It copies the pointer.
 template <typename MapPointer, typename Value>
-auto versions_in(MapPointer keys, std::optional<Version> Value::* member) {
+auto versions_in(const MapPointer& keys, std::optional<Version> Value::* member) {
   return [keys, member, at = keys->cbegin()]() mutable -> std::optional<Version> {
     while (at != keys->cend() && !(at->second.*member)) ++at;
     if (at == keys->cend()) return std::nullopt;
