@@ -107,6 +107,7 @@ class Follower {
       // An outage is not reported: 'anchorctl status' shows a node's state better.
       const Duration timeout = context_.options.timeout;
       const auto reply = context_.client.ask(endpoint_, request, {timeout, timeout});
+      if (stream.has_overflowed()) return merger_.fail(foreign_reply("event"));
       if (auto denial = reply ? denial_in(endpoint_, *reply) : std::nullopt)
         return merger_.fail(*std::move(denial));
       if (!reply && reply.error().other_cluster != raft::ClusterId()) {

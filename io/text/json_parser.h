@@ -36,7 +36,7 @@ struct JsonValue {
 };
 
 // Parses JSON with simdjson, for large amounts of data: it needs no allocation for each value. It
-// does not say what is wrong with a text; a caller that must, gives the text to nlohmann::json.
+// does not say what is wrong with a text; nlohmann::json can, if a caller needs that.
 class JsonParser {
  public:
   // Maximum number of arrays and objects around a value.
