@@ -136,7 +136,7 @@ std::vector<KeyRange> Access::readable_parts(const Caller& caller, const KeyRang
       if (part.overlaps(keys)) granted.push_back(part.within(keys));
     }
   }
-  return KeySet(std::move(granted)).parts();
+  return RangeSet(std::move(granted)).parts();
 }
 
 std::optional<Denied> Access::check_use(const Caller& caller, UserId owner) const {

@@ -17,7 +17,7 @@
 #include "core/base/result.h"
 #include "core/kv/keys/tree.h"
 #include "core/kv/types/key_range.h"
-#include "core/kv/types/key_set.h"
+#include "core/kv/types/range_set.h"
 
 namespace anchor::kv {
 
@@ -319,10 +319,10 @@ class Access {
  private:
   // A role's ranges, in the form that checks search.
   struct RoleKeys {
-    KeySet read;
-    KeySet write;
+    RangeSet read;
+    RangeSet write;
 
-    const KeySet& of(Right right) const { return right == Right::kRead ? read : write; }
+    const RangeSet& of(Right right) const { return right == Right::kRead ? read : write; }
   };
   struct Tables {
     bool enabled = false;

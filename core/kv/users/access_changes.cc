@@ -304,7 +304,7 @@ class Access::Editor {
     tables_.roles[stored->name] = stored;
     if (tables_.roles.size() > kMaxRoles) return over_limit("a cluster", kMaxRoles, "roles");
     tables_.keys_of_role[stored->name] =
-        std::make_shared<const RoleKeys>(RoleKeys{KeySet(stored->read), KeySet(stored->write)});
+        std::make_shared<const RoleKeys>(RoleKeys{RangeSet(stored->read), RangeSet(stored->write)});
     for (const auto& [name, user] : tables_.users) {
       if (std::ranges::binary_search(user->roles, stored->name)) index_keys(*user);
     }

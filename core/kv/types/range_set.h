@@ -8,10 +8,10 @@
 namespace anchor::kv {
 
 // The keys of any number of ranges.
-class KeySet {
+class RangeSet {
  public:
   // The ranges may be in any order, overlap, or be empty.
-  explicit KeySet(std::vector<KeyRange> ranges);
+  explicit RangeSet(std::vector<KeyRange> ranges);
 
   // They ascend, are not empty, and do not touch each other.
   const std::vector<KeyRange>& parts() const { return parts_; }

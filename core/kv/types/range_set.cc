@@ -1,11 +1,11 @@
-#include "core/kv/types/key_set.h"
+#include "core/kv/types/range_set.h"
 
 #include <algorithm>
 #include <utility>
 
 namespace anchor::kv {
 
-KeySet::KeySet(std::vector<KeyRange> ranges) {
+RangeSet::RangeSet(std::vector<KeyRange> ranges) {
   std::erase_if(ranges, [](const KeyRange& range) { return range.empty(); });
   std::ranges::sort(ranges, {}, &KeyRange::start);
   for (KeyRange& range : ranges) {
@@ -17,7 +17,7 @@ KeySet::KeySet(std::vector<KeyRange> ranges) {
   }
 }
 
-const KeyRange* KeySet::part_with(std::string_view key) const {
+const KeyRange* RangeSet::part_with(std::string_view key) const {
   // Most sets that a check tries lie wholly before or after the key.
   if (parts_.empty() || !parts_.back().ends_after(key) || key < parts_.front().start)
     return nullptr;
