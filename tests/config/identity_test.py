@@ -85,9 +85,10 @@ class IdentityCase(ConfigCase):
         return lock
 
     def register(self, *addresses):
-        words = ["run", "--register", "hosts/a=here", "--ttl", "3s", "--", "sleep", "600"]
-        service = self.start(addresses, *words)
-        eventually(lambda: service.runs() and value_at(self.own, "hosts/a"))
+        words = ["run", "--register", "hosts/a=here", "--ttl", "3s"]
+        service = self.start(addresses, *words, "--", "sh", "-c", "echo started; exec sleep 600")
+        # The key is there before its write is answered, and the command starts after that.
+        service.says("started")
         return service
 
 
