@@ -78,6 +78,14 @@ def to_unit(pid, number):
             os.kill(each, number)
 
 
+def kill_session(leader):
+    """Kills the processes that have outlived the leader of their session, such as a shell."""
+    for entry in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(ProcessLookupError):
+            if os.getsid(int(entry.name)) == leader:
+                os.kill(int(entry.name), SIGKILL)
+
+
 class Probe:
     def __init__(self, name, mode="usual"):
         self.name = name
@@ -141,6 +149,7 @@ class WrapperCase(ConfigCase):
         def end():
             if process.poll() is None:
                 eventually(lambda: to_unit(process.pid, SIGKILL) or True)
+            kill_session(process.pid)
             process.wait()
 
         self.addCleanup(end)
