@@ -62,10 +62,11 @@ std::expected<KeysAt, Failure> part_in_cluster(Client& client, const Selection& 
 
 KeysAt part_in_store(const kv::Store& store, const Selection& part) {
   const auto keys = std::make_shared<StoredVersions>(store.view(part.range()));
-  return {store.revision().value(), [keys]() -> std::optional<Version> {
-            if (!keys->reader.peek()) return std::nullopt;
-            return Version::of(*keys->reader.next());
-          }};
+  const auto next = [keys]() -> std::optional<Version> {
+    if (!keys->reader.peek()) return std::nullopt;
+    return Version::of(*keys->reader.next());
+  };
+  return {store.revision().value(), next, keys->view.count()};
 }
 
 KeysAt one_after_another(const KeysAt& first, const KeysAt& second) {

@@ -52,7 +52,7 @@ struct KeysAt {
   std::uint64_t revision = 0;
   // Returns the keys in ascending order, and then nullopt.
   std::function<std::expected<std::optional<Version>, Failure>()> next{};
-  // From a cluster: the number of the selected keys at that revision, also if next() omits some.
+  // From a cluster or a store: the number of the selected keys, also if next() omits some.
   std::uint64_t count = 0;
   bool has_more_pages = false;  // next() needs further requests
 };

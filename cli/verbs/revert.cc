@@ -203,17 +203,10 @@ void RevertVerb::print_difference(const undo::Difference& difference, Skip skip,
 std::expected<ShownRevert, Failure> RevertVerb::show_plan(const Context& context) const {
   const auto past = TRY(past_keys(context));
   const undo::PastChange* const undone = past.undone.get();
-  const undo::KeysAt& present = past.present;
-  bool any_past_key = past.keys.count > 0;
   bool any_difference = false;
-  const undo::KeysAt past_versions{past.keys.revision, [&] {
-                                     auto version = past.keys.next();
-                                     any_past_key |= version && *version;
-                                     return version;
-                                   }};
   ShownRevert shown{{context, flags, deletes || undone != nullptr, past.of_unrelated_cluster}};
   undo::JsonListPrinter list(
-      context, {{"from_revision", present.revision}, {"to_revision", past.keys.revision}},
+      context, {{"from_revision", past.present.revision}, {"to_revision", past.keys.revision}},
       "changes");
   const auto take = [&](const undo::Difference& difference) -> std::expected<void, Failure> {
     any_difference = true;
@@ -225,11 +218,11 @@ std::expected<ShownRevert, Failure> RevertVerb::show_plan(const Context& context
     print_difference(difference, skip, list, context);
     return {};
   };
-  TRY(undo::for_each_difference(present, past_versions, take));
+  TRY(undo::for_each_difference(past.present, past.keys, take));
   list.finish();
   // Nothing is written that the user could not see.
   if (!context.console.out.flush()) return std::unexpected(output_failed());
-  if (any_past_key || undone != nullptr) return shown;
+  if (past.keys.count > 0 || undone != nullptr) return shown;
   const std::string then = "at revision " + std::to_string(past.keys.revision);
   if (!any_difference) {
     return std::unexpected(
