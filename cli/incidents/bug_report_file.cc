@@ -166,11 +166,7 @@ class CheckedFields {
   CheckedFields(const io::JsonValue& object, std::string& problem)
       : object_(object), problem_(problem) {}
 
-  const io::JsonValue* find(std::string_view name) const {
-    const auto fields = object_.children();
-    const auto found = std::ranges::find(fields, name, &io::JsonValue::name);
-    return found == fields.end() ? nullptr : &*found;
-  }
+  const io::JsonValue* find(std::string_view name) const { return object_.field(name); }
   std::uint64_t number(std::string_view name) const { return get<std::uint64_t>(name); }
   bool flag(std::string_view name) const { return get<bool>(name); }
   // A time, or a span of time. The limit lies in the year 2248, and keeps sums from overflowing.
