@@ -163,11 +163,16 @@ func areIdle(servers []*server, interval time.Duration, share float64) bool {
 	return cpuTime(servers...)-before < share*interval.Seconds()
 }
 
-// Waits until the servers serve reads, save no snapshot and use little CPU time, so that they do
-// not slow down the next step. Returns their revision.
-func settle(servers []*server, limit time.Duration) (revision int64) {
+// Waits up to a minute until the servers save no snapshot and use little CPU time, so that they do
+// not slow down the next step.
+func awaitQuiet(servers []*server) {
 	poll(0, time.Minute,
 		func() bool { return areIdle(servers, time.Second, 0.1) && !savesSnapshot(servers) })
+}
+
+// Waits until the servers are quiet and serve reads. Returns their revision.
+func settle(servers []*server, limit time.Duration) (revision int64) {
+	awaitQuiet(servers)
 	await("a read", 100*time.Millisecond, limit,
 		func() bool { revision, _ = servers[0].read(false); return revision > 0 })
 	return revision

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"time"
 )
 
 // The usual amounts of `./dev bench growth`. Ten times as much is within the default limits.
@@ -65,8 +64,7 @@ func (s *sweep) fill(times int) {
 	s.token = s.fields["token"]
 	must(s.ask("POST", "/auth/enable", `{"insecure_peers":true}`))
 	s.watchOtherKeys(usualWatches * times)
-	poll(0, time.Minute,
-		func() bool { return areIdle(s.servers, time.Second, 0.1) && !savesSnapshot(s.servers) })
+	awaitQuiet(s.servers)
 }
 
 // Opens watches of keys, prefixes and overlapping ranges, none of which a step changes. They end
