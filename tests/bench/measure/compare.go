@@ -7,7 +7,7 @@ import (
 )
 
 const comparisonHelp = `./dev bench [etcd] [--rounds 3] [--seconds N] [--before DIRECTORY]
-                   [--only put|get|txn|list|grant|keepalive|watch|idle|event|lock|tool]
+                   [--only MODE,...] [--clients N,...]
 
 Compares anchor with etcd. Each runs with three nodes and its default options, so every write is
 synced. The nodes and the load share one machine and one disk. Each client sends its next request
@@ -15,6 +15,8 @@ when it has its answer, to the leader unless the table names a follower. Clients
 keys or leases at random. Values have 256 bytes, and gets are linearizable. Values of 1 MB are
 random bytes, under 50 keys.
 
+--only chooses among put, get, txn, list, grant, keepalive, watch, idle, event, lock and tool.
+--clients leaves out the loads with other numbers of clients.
 --before names a directory with anchor and anchorctl of another version, which then runs in each
 round too, and gets a table of its own.
 
@@ -48,6 +50,7 @@ type load struct {
 	clients, connections int
 	atFollower           bool
 	large                bool // values of 1 MB
+	watched              bool // each follower has a watch of all keys
 }
 
 func loadOf(mode string, clients, connections int) load {
@@ -64,6 +67,11 @@ func (l load) withLargeValues() load {
 	return l
 }
 
+func (l load) watchedAtFollowers() load {
+	l.watched = true
+	return l
+}
+
 var loadTitles = map[string]string{
 	"put": "put", "get": "get", "txn": "txn: compare a key, put two", "list": "list of 1,000 keys",
 	"grant": "grant a lease", "keepalive": "renew a lease", "watch": "events to 100 watches",
@@ -71,7 +79,7 @@ var loadTitles = map[string]string{
 
 func (l load) title() string {
 	return loadTitles[l.mode] + choose(l.large, " of 1 MB", "") +
-		choose(l.atFollower, " at a follower", "")
+		choose(l.atFollower, " at a follower", "") + choose(l.watched, ", watched at both followers", "")
 }
 
 const etcdsConnections = 16
@@ -80,6 +88,7 @@ const etcdsConnections = 16
 var sameClientLoads = []load{
 	loadOf("put", 1, 1), loadOf("put", 64, 16), loadOf("put", 256, 16),
 	loadOf("put", 1, 1).onFollower(), loadOf("put", 64, 16).onFollower(),
+	loadOf("put", 1, 1).watchedAtFollowers(), loadOf("put", 64, 16).watchedAtFollowers(),
 	loadOf("get", 1, 1), loadOf("get", 64, 16),
 	loadOf("get", 1, 1).onFollower(), loadOf("get", 64, 16).onFollower(),
 	loadOf("txn", 64, 16),
@@ -137,7 +146,8 @@ func comparison(sameClient bool) measurement {
 		help: comparisonHelp,
 		options: options{
 			"rounds": {"3", positive}, "seconds": {choose(sameClient, "3", "8"), positive},
-			"only": {"", modes}, "before": {"", ".+"}},
+			"only": {"", "(" + modes + ")(,(" + modes + "))*"}, "before": {"", ".+"},
+			"clients": {"", positive + "(," + positive + ")*"}},
 		run:  func(r *run) { compareInRounds(r, loads, sameClient) },
 		part: func(c *cluster) { runLoads(c, loads, sameClient) },
 	}
@@ -221,7 +231,8 @@ func runLoads(c *cluster, loads []load, sameClient bool) {
 	defer measureCosts(true)
 	runLoad := choose(sameClient || c.System == "etcd", runClosedLoop, runAnchorctl)
 	for _, l := range loads {
-		if !selects(l.mode) || c.System == "etcd" && l != l.forEtcd() {
+		hasClients := c.has("clients", "") || c.has("clients", fmt.Sprint(l.clients))
+		if !selects(l.mode) || !hasClients || c.System == "etcd" && l != l.forEtcd() {
 			continue
 		}
 		if f, err := runLoad(c, l, choose(sameClient, time.Second, 2*time.Second)); err != nil {

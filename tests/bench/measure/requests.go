@@ -72,6 +72,14 @@ func runClosedLoop(c *cluster, l load, warmup time.Duration) (figures, error) {
 		senders = connect(l.connections, endpoint)
 		defer disconnect(senders)
 	}
+	for _, follower := range choose(l.watched, c.others(leader), nil) {
+		watcher := connect(1, []string{follower.address})[0]
+		defer watcher.Close()
+		go func() {
+			for range watcher.Watch(watching, "bench-", clientv3.WithPrefix()) {
+			}
+		}()
+	}
 	wait := inBackground(func() {
 		inParallel(watchers+l.clients, func(i int) {
 			if i < watchers {
