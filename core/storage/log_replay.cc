@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <memory>
 #include <ranges>
 #include <utility>
 
@@ -64,31 +65,51 @@ bool LogReplay::release_oldest() {
   recovered_.released->extend(entry);
   tail_bytes_ -= raft::entry_bytes(entry);
   tail_.pop_front();
-  if (!decoded_.empty()) decoded_.pop_front();
+  if (hashed_count_ == 0) await_hashes();
+  if (hashed_count_ > 0) {
+    decoded_.pop_front();
+    --hashed_count_;
+  }
   return true;
 }
 
 // Like apply_logged(), but a crash names the entry.
 bool LogReplay::replay_oldest() {
   if (decoded_.empty()) decode_ahead();
+  if (hashed_count_ == 0) {
+    await_hashes();
+    decode_ahead();
+  }
   kv::note_entry(tail_.front().index.value());
   const bool applied = apply_logged(decoded_.front(), store_, recovered_);
   kv::end_entry_note();
   return applied;
 }
 
-// Hashing takes a third of a start's time if each value is hashed alone.
+void LogReplay::await_hashes() {
+  if (hashing_) std::exchange(hashing_, nullptr)();
+  hashed_count_ = decoded_.size();
+}
+
+// Decodes the next entries, and starts to hash their values. Decoding is no part of the job, since
+// a crash in it must name its entry.
 void LogReplay::decode_ahead() {
-  kv::ValueHasher hasher;
-  for (const raft::Entry& entry : tail_ | std::views::take(4 * kHashLanes)) {
-    if (options_.stop.before && entry.index >= *options_.stop.before) break;
+  // A job must be worth a thread, and two must fit into the tail.
+  constexpr std::uint64_t kJobBytes = 2 << 20;
+  constexpr std::size_t kJobEntries = 4096;
+  auto hasher = std::make_unique<kv::ValueHasher>();
+  std::uint64_t bytes = 0;
+  for (const raft::Entry& entry :
+       tail_ | std::views::drop(decoded_.size()) | std::views::take(kJobEntries)) {
+    if (bytes >= kJobBytes || (options_.stop.before && entry.index >= *options_.stop.before)) break;
+    bytes += raft::entry_bytes(entry);
     std::optional<kv::Command>& command = decoded_.emplace_back();
     kv::note_entry(entry.index.value());
     if (const auto* logged = std::get_if<raft::Command>(&entry.payload))
       command = kv::command_to_apply(logged->payload, entry.term.value());
-    if (command) kv::hash_plain_values(command->body, hasher);
+    if (command) kv::hash_plain_values(command->body, *hasher);
   }
-  hasher.finish();
+  hashing_ = options_.start_job([hasher = std::move(hasher)] { hasher->finish(); });
 }
 
 void LogReplay::finish() {

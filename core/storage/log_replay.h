@@ -1,9 +1,11 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <optional>
 
+#include "core/base/side_job.h"
 #include "core/kv/store/store.h"
 #include "core/raft/types/step.h"
 
@@ -30,6 +32,8 @@ class LogReplay {
     bool applies_all = false;
     // Only with `applies_all`. Later entries are added to the outline, but not applied.
     ReplayStop stop{};
+    // For the checksums and hashes of later entries, while earlier ones are applied.
+    StartJob start_job = run_job_now;
   };
 
   // `store` is the state of the newest snapshot in `recovered`, which has its hard state and commit
@@ -46,6 +50,7 @@ class LogReplay {
  private:
   bool release_oldest();
   bool replay_oldest();
+  void await_hashes();
   void decode_ahead();
 
   const Options options_;
@@ -58,6 +63,9 @@ class LogReplay {
   std::deque<raft::Entry> tail_;
   // The commands to apply for the first entries of `tail_`.
   std::deque<std::optional<kv::Command>> decoded_;
+  // So many of them have their hashes. The others belong to `hashing_`.
+  std::size_t hashed_count_ = 0;
+  AwaitJob hashing_;
   std::uint64_t tail_bytes_ = 0;
 };
 

@@ -50,16 +50,52 @@ Result<NewestState> of_different_members(const codec::StableState& database,
                                                     of_file.name() + ", and --id names neither"));
 }
 
+struct DecodedRecord {
+  raft::Index index;
+  Result<raft::Entry> entry;
+};
+
+// Passes the records on in their order, and returns the first error. A job decodes the next ones
+// meanwhile, which is mostly the work for their checksums.
+Result<void> read_decoded(const ReadRecords& read, raft::ClusterId cluster_id, StartJob start_job,
+                          const std::function<Result<void>(DecodedRecord&)>& take) {
+  constexpr std::size_t kJobBytes = 2 << 20;
+  std::vector<StoredRecord> gathered;
+  std::size_t gathered_bytes = 0;
+  std::vector<DecodedRecord> decoded;
+  AwaitJob decoding = [] {};
+  Result<void> taken;
+  const auto pass_on = [&] {
+    decoding();
+    std::vector<DecodedRecord> ready = std::exchange(decoded, {});
+    gathered_bytes = 0;
+    decoding = start_job([&decoded, cluster_id, records = std::exchange(gathered, {})] {
+      for (const auto& [index, bytes] : records)
+        decoded.push_back({index, codec::decode_log_record(cluster_id, index, bytes)});
+    });
+    for (auto next = ready.begin(); taken && next != ready.end(); ++next) taken = take(*next);
+  };
+  const Result<void> ended = read([&](const StoredRecord& record) {
+    gathered.push_back(record);
+    gathered_bytes += record.bytes.size();
+    if (gathered_bytes >= kJobBytes) pass_on();
+    return taken;
+  });
+  // Once for the last job's records, and once for those that no job had yet.
+  pass_on();
+  pass_on();
+  return taken ? ended : taken;
+}
+
 // Verifies a record, and that it follows `previous`, if there is such an entry.
-Result<raft::Entry> verified_entry(const StoredRecord& record, const codec::StableState& state,
+Result<raft::Entry> verified_entry(DecodedRecord& record, const codec::StableState& state,
                                    const std::optional<raft::LogPosition>& previous) {
   const auto named = [&] { return "entry " + std::to_string(record.index.value()); };
   if (previous && record.index != previous->index.next()) {
     return refusal("entry " + std::to_string(previous->index.next().value()) +
                    " of the log is missing: " + named() + " is in its place");
   }
-  Result<raft::Entry> entry =
-      codec::decode_log_record(state.cluster_id, record.index, record.bytes);
+  Result<raft::Entry> entry = std::move(record.entry);
   if (!entry) return refusal(named() + " of the log is damaged: " + entry.error().message);
   if (previous && entry->term < previous->term) {
     return refusal(named() + " of the log has a term below its predecessor's");
@@ -97,7 +133,7 @@ Result<void> recover_entries(const StoredMember& stored, const codec::StableStat
   LogReplay replay(options, raft, member.store);
   std::optional<raft::LogPosition> previous;
   bool continues = true;
-  Result<void> read = stored.records([&](const StoredRecord& record) -> Result<void> {
+  const auto take = [&](DecodedRecord& record) -> Result<void> {
     raft::Entry entry = TRY(verified_entry(record, state, previous));
     const bool first = !previous;
     previous = {entry.index, entry.term};
@@ -110,8 +146,8 @@ Result<void> recover_entries(const StoredMember& stored, const codec::StableStat
       replay.add(std::move(entry));
     }
     return {};
-  });
-  if (!read) return read;
+  };
+  TRY(read_decoded(stored.records, state.cluster_id, options.start_job, take));
   member.records_obsolete = !continues || (!previous && snapshot.index > raft::Index());
   if (continues) {
     replay.finish();

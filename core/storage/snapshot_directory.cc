@@ -17,13 +17,6 @@ constexpr std::size_t kPieceBytes = 1 << 20;
 using Names = std::vector<std::string>;
 using Positions = std::vector<raft::LogPosition>;
 
-bool is_unfinished(std::string_view name) {
-  if (name == kReceivedPart) return true;
-  if (!name.ends_with(kUnfinishedSuffix)) return false;
-  name.remove_suffix(kUnfinishedSuffix.size());
-  return parse_snapshot_name(name).has_value();
-}
-
 // Returns the newest first.
 Positions snapshots_among(const std::vector<std::string>& names) {
   Positions positions;
@@ -38,7 +31,7 @@ Positions snapshots_among(const std::vector<std::string>& names) {
 
 Result<void> remove_unfinished(SnapshotFiles& files, const std::vector<std::string>& names) {
   for (const std::string& name : names) {
-    if (!is_unfinished(name)) continue;
+    if (!is_unfinished_snapshot(name)) continue;
     TRY(files.remove(name));
   }
   // Sync the directory even if nothing was removed: a killed process may have renamed a snapshot
@@ -80,6 +73,13 @@ std::string snapshot_name(raft::LogPosition position) {
 
 std::string unfinished_snapshot_name(raft::LogPosition position) {
   return snapshot_name(position) + std::string(kUnfinishedSuffix);
+}
+
+bool is_unfinished_snapshot(std::string_view name) {
+  if (name == kReceivedPart) return true;
+  if (!name.ends_with(kUnfinishedSuffix)) return false;
+  name.remove_suffix(kUnfinishedSuffix.size());
+  return parse_snapshot_name(name).has_value();
 }
 
 std::optional<raft::LogPosition> parse_snapshot_name(std::string_view name) {

@@ -25,6 +25,8 @@ namespace anchor::storage {
 inline constexpr std::string_view kReceivedPart = "received.part";
 std::string snapshot_name(raft::LogPosition position);
 std::string unfinished_snapshot_name(raft::LogPosition position);
+// Returns whether the file is one of the latter two.
+bool is_unfinished_snapshot(std::string_view name);
 // Returns nullopt if `name` does not have the form of snapshot_name().
 std::optional<raft::LogPosition> parse_snapshot_name(std::string_view name);
 

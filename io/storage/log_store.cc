@@ -134,7 +134,7 @@ Result<OpenedLogStore> LogStore::count_start(const DataDirectory& directory, Loa
   storage::RecoveredMember& member = loaded.recovered;
   Lmdb database = TRY(db::open_database(directory.path(), kDatabaseFile, Lmdb::Mode::kOpen));
   SnapshotFiles snapshots = TRY(SnapshotFiles::open(directory.path()));
-  TRY(storage::remove_unfinished_snapshots(snapshots));
+  std::vector<RemovedFile> unfinished = TRY(snapshots.remove_unfinished());
 
   // The previous process may have stopped in shrink().
   TRY(db::remove_new_database(directory.path()));
@@ -175,7 +175,8 @@ Result<OpenedLogStore> LogStore::count_start(const DataDirectory& directory, Loa
                         std::move(member.store),
                         std::move(snapshots),
                         std::move(member.damaged_snapshots),
-                        std::move(member.copy_damage)};
+                        std::move(member.copy_damage),
+                        std::move(unfinished)};
 }
 
 Result<OpenedLogStore> LogStore::create(const DataDirectory& directory,

@@ -184,6 +184,8 @@ struct OpenedLogStore {
   std::vector<storage::DamagedSnapshot> damaged_snapshots;
   // Damage that the start has mended from this server's other files; empty if there was none.
   std::string mended{};
+  // Snapshots that the last process left unfinished. Freeing gigabytes would delay the start.
+  std::vector<RemovedFile> unfinished{};
 };
 
 }  // namespace anchor::io

@@ -1,5 +1,6 @@
 #include "io/storage/member_loading.h"
 
+#include <future>
 #include <memory>
 #include <utility>
 #include <variant>
@@ -10,6 +11,13 @@
 #include "io/storage/log_database.h"
 
 namespace anchor::io {
+namespace {
+
+AwaitJob run_job_on_thread(std::move_only_function<void()> job) {
+  return [ended = std::async(std::move(job))]() mutable { ended.get(); };
+}
+
+}  // namespace
 
 Result<LoadedMember> load_member(const std::string& directory, const LogStoreOpening& opening) {
   const Lmdb database = TRY(db::open_database(directory, kDatabaseFile, Lmdb::Mode::kRead));
@@ -26,7 +34,8 @@ Result<LoadedMember> load_member(const std::string& directory, const LogStoreOpe
   const raft::Index skipped = stored.discarded_index;
   if (opening.mends) repair::add_mends(stored, *opening.mends);
   SnapshotFiles snapshots = SnapshotFiles::for_reading(directory);
-  auto member = TRY(storage::recover(stored, snapshots, {.tail_bytes = kLogTailBytes}));
+  auto member = TRY(storage::recover(
+      stored, snapshots, {.tail_bytes = kLogTailBytes, .start_job = run_job_on_thread}));
   return LoadedMember{std::move(member), std::move(replayed), discarded, skipped,
                       opening.mends.value_or(repair::Mends())};
 }

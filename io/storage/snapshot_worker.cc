@@ -203,6 +203,15 @@ void SnapshotWorker::keep(std::vector<raft::LogPosition> positions) {
       });
 }
 
+void SnapshotWorker::free_later(std::vector<RemovedFile> files) {
+  if (files.empty()) return;
+  receiving_.run(
+      [this, shared = std::make_shared<std::vector<RemovedFile>>(std::move(files))] {
+        for (RemovedFile& file : *shared) free(std::move(file));
+      },
+      [] {});
+}
+
 void SnapshotWorker::close(std::function<void()> closed) {
   stop_ = true;
   saving_.stop([this, closed = std::move(closed)]() mutable {

@@ -75,6 +75,7 @@ class SnapshotWorker {
   // Removes a leader's unfinished snapshot. A transfer in progress begins again.
   void drop_received();
   void keep(std::vector<raft::LogPosition> positions);
+  void free_later(std::vector<RemovedFile> files);
 
   // Cancels all work. Calls `closed` when no thread works for this object.
   void close(std::function<void()> closed);

@@ -58,6 +58,7 @@ Node::Node(uv_loop_t* loop, const Options& options, io::DataDirectory& directory
       deadline_timer_(loop, [this] { due_ = true; }),
       tick_timer_(loop, [this] { tick(); }) {
   tick_timer_.start(Standstills::kTick, Standstills::kTick);
+  snapshots_.free_later(std::move(opened.unfinished));
   if (!raft().state().hard_state.log_end_unknown) remove_damaged_files();
 }
 

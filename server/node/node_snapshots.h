@@ -52,7 +52,8 @@ class NodeSnapshots {
   // Carries out the part of the output that concerns snapshots.
   void carry_out(Output& output);
   void drop_received() { worker_.drop_received(); }
-  // See io::SnapshotWorker for these two.
+  // See io::SnapshotWorker for these three.
+  void free_later(std::vector<io::RemovedFile> files) { worker_.free_later(std::move(files)); }
   void abandon_save() { worker_.abandon_save(); }
   void hurry(bool now) { worker_.hurry(now); }
   // Asks the replica for its state if a postponed snapshot can be saved now. Call several times a
