@@ -26,7 +26,13 @@ Instant loop_time(const uv_loop_t* loop) {
 }
 
 void Timer::start(Duration delay, Duration interval) {
-  uv_timer_start(handle(), call, ceil_ms(delay), ceil_ms(interval));
+  uv_timer_start(handle(), fire, ceil_ms(delay), ceil_ms(interval));
+}
+
+void Timer::fire(uv_timer_t* timer) {
+  if (const std::uint64_t interval_ms = uv_timer_get_repeat(timer); interval_ms > 0)
+    uv_timer_start(timer, fire, interval_ms - uv_now(timer->loop) % interval_ms, interval_ms);
+  call(timer);
 }
 
 void Timer::start_from_now(Duration delay) {

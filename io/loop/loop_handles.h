@@ -71,12 +71,16 @@ class Timer : OwnedHandle<uv_timer_t> {
   Timer(uv_loop_t* loop, std::function<void()> callback)
       : OwnedHandle(loop, uv_timer_init, std::move(callback)) {}
 
-  // Calls back after `delay`, and then after each `interval` unless that is zero. Both are rounded
-  // up to milliseconds, and count from the beginning of the loop's turn. Replaces an earlier start.
+  // Calls back after `delay`, counted from the beginning of the loop's turn. Unless `interval` is
+  // zero, it then calls back whenever the loop's clock reaches a multiple of that, so that timers
+  // share their wake-ups. Both are rounded up to milliseconds. Replaces an earlier start.
   void start(Duration delay, Duration interval = {});
   // Does the same, but counts from now.
   void start_from_now(Duration delay);
   void stop() { uv_timer_stop(handle()); }
+
+ private:
+  static void fire(uv_timer_t* timer);
 };
 
 class SignalWatcher : OwnedHandle<uv_signal_t> {

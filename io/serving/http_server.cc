@@ -16,7 +16,7 @@
 namespace anchor::io {
 namespace {
 
-constexpr std::uint64_t kSweepIntervalMs = 500;
+constexpr Duration kSweepInterval = 500ms;
 // Each connection is checked for a vanished client once in this many sweeps.
 constexpr std::uint64_t kSweepsPerCheck = 4;
 
@@ -75,7 +75,7 @@ HttpServer::HttpServer(uv_loop_t* loop, const HttpServerOptions& options, HttpHa
       options_(options),
       handler_(handler),
       group_(options.group != nullptr ? *options.group : own_group_) {
-  prepare_.data = check_.data = more_turns_.data = sweep_timer_.data = this;
+  prepare_.data = check_.data = more_turns_.data = this;
   uv_prepare_init(loop_, &prepare_);
   uv_prepare_start(&prepare_,
                    [](uv_prepare_t* prepare) { static_cast<HttpServer*>(prepare->data)->flush(); });
@@ -87,10 +87,7 @@ HttpServer::HttpServer(uv_loop_t* loop, const HttpServerOptions& options, HttpHa
     server.flush();
   });
   uv_idle_init(loop_, &more_turns_);
-  uv_timer_init(loop_, &sweep_timer_);
-  uv_timer_start(
-      &sweep_timer_, [](uv_timer_t* timer) { static_cast<HttpServer*>(timer->data)->sweep(); },
-      kSweepIntervalMs, kSweepIntervalMs);
+  sweep_timer_.start(kSweepInterval, kSweepInterval);
   shared_.rules = {.hosts = options_.hosts,
                    .closed_gateway = options_.closed_gateway,
                    .respond = std::bind_front(&HttpServer::respond, this)};
@@ -607,7 +604,7 @@ void HttpServer::close(std::function<void()> closed) {
   close_handle(prepare_);
   close_handle(check_);
   close_handle(more_turns_);
-  close_handle(sweep_timer_);
+  sweep_timer_.stop();
   for (auto& [id, connection] : connections_) close_connection(*connection);
   open_handles_.when_none_left(std::move(closed));
 }

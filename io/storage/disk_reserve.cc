@@ -12,7 +12,6 @@
 
 #include "core/base/assert.h"
 #include "core/storage/snapshot_directory.h"
-#include "io/loop/uv_support.h"
 #include "io/storage/disk_snapshot_files.h"
 #include "io/storage/file.h"
 #include "io/storage/write_ahead_format.h"
@@ -126,23 +125,25 @@ DiskWatch::DiskWatch(uv_loop_t* loop, const std::string& directory, std::uint64_
       reserve_(directory, reserve_bytes),
       // The bytes written between two checks, with their overhead, must fit into the free space.
       looks_after_bytes_(reserve_bytes == 0 ? kNever : little(reserve_.bytes()) / 16),
-      lane_(loop) {
-  // Other programs write to the disk too.
-  constexpr std::uint64_t kOftenMs = 100;
-  ANCHOR_ASSERT(uv_timer_init(loop, &timer_) == 0);
-  timer_.data = this;
+      lane_(loop),
+      timer_(loop, [this] { look_in_lane(); }) {
   if (reserve_bytes == 0) return;
   follow();
   found(reserve_.look(snapshot_));
-  uv_timer_start(
-      &timer_, [](uv_timer_t* timer) { static_cast<DiskWatch*>(timer->data)->look_in_lane(); },
-      kOftenMs, kOftenMs);
+  // This keeps the status up to date while nothing is written.
+  constexpr Duration kIdleInterval = 1s;
+  timer_.start(kIdleInterval, kIdleInterval);
 }
 
 void DiskWatch::write(std::uint64_t bytes, const std::function<void()>& work) {
+  // Other programs write to the disk too.
+  constexpr Duration kOldestCheck = 100ms;
+  const auto now = std::chrono::steady_clock::now();
+  const bool is_old = looks_after_bytes_ != kNever && now - looked_at_.load() >= kOldestCheck;
   writing_bytes_ += bytes;
-  if (written_bytes_.fetch_add(bytes) + bytes >= looks_after_bytes_) {
+  if (written_bytes_.fetch_add(bytes) + bytes >= looks_after_bytes_ || is_old) {
     written_bytes_ = 0;
+    looked_at_ = now;
     look();
   }
   work();
@@ -190,14 +191,8 @@ void DiskWatch::found(const DiskRoomFound& found) {
 }
 
 void DiskWatch::close(std::function<void()> closed) {
-  closed_ = std::move(closed);
-  lane_.stop([this] {
-    uv_close(as_uv_handle(timer_), [](uv_handle_t* handle) {
-      // The callback may destroy the watch.
-      const auto call = std::move(static_cast<DiskWatch*>(handle->data)->closed_);
-      call();
-    });
-  });
+  timer_.stop();
+  lane_.stop(std::move(closed));
 }
 
 }  // namespace anchor::io

@@ -3,6 +3,7 @@
 #include <uv.h>
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <mutex>
@@ -10,6 +11,7 @@
 #include <string>
 
 #include "core/raft/types/raft_types.h"
+#include "io/loop/loop_handles.h"
 #include "io/loop/work_lane.h"
 
 namespace anchor::io {
@@ -112,15 +114,15 @@ class DiskWatch {
   std::mutex reserve_mutex_;  // held during a check; the loop never takes it
   DiskReserve reserve_;
   const std::uint64_t looks_after_bytes_;
-  std::atomic<std::uint64_t> written_bytes_ = 0;  // since a writer's latest check
-  std::atomic<std::uint64_t> writing_bytes_ = 0;  // of the running calls of write()
-  std::mutex shared_mutex_;                       // held only to copy the next two
+  std::atomic<std::uint64_t> written_bytes_ = 0;                  // since a writer's latest check
+  std::atomic<std::chrono::steady_clock::time_point> looked_at_;  // when that was
+  std::atomic<std::uint64_t> writing_bytes_ = 0;                  // of the running calls of write()
+  std::mutex shared_mutex_;                                       // held only to copy the next two
   NextSnapshot snapshot_;
   std::optional<DiskRoomFound> unreported_;
   WorkLane lane_;
-  uv_timer_t timer_{};
+  Timer timer_;
   DiskRoomFound latest_;
-  std::function<void()> closed_;
 };
 
 }  // namespace anchor::io

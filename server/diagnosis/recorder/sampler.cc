@@ -112,7 +112,7 @@ void Sampler::start() {
 
 void Sampler::set_node(Node& node) {
   node_ = &node;
-  // Making the node is not a standstill. And this timer now shares its wake-ups with the node's.
+  // Making the node is not a standstill.
   if (runs_) start_timer();
 }
 
