@@ -44,6 +44,7 @@ struct Message {
       datingAgeUs @54 :UInt64;
       memberRecords @66 :List(Record.MemberRecord);
       timeoutMs @76 :UInt16;
+      allowsShortPromise @98 :Bool;
     }
     appendAccepted :group {
       matchIndex @18 :UInt64;
@@ -56,6 +57,7 @@ struct Message {
       tellsLogEnd @71 :Bool;  # whether the next field is set
       logEndUnknown @72 :Bool;
       appliesLate @73 :Bool;
+      awaitsCommits @99 :Bool;
     }
     appendRejected :group {
       previousIndex @20 :UInt64;
@@ -132,6 +134,7 @@ struct Message {
       round @80 :UInt64;
       silenceUs @81 :UInt64;
       timeoutMs @82 :UInt16;
+      allowsShortPromise @100 :Bool;
     }
     heartbeatReply :group {
       round @83 :UInt64;

@@ -68,8 +68,9 @@ interface Peer {
   # Delivers frames with one message each, in order. Returns when the receiver has handled them, so
   # that the sender can limit the calls in flight.
   #
-  # With `mayWait`, the receiver may keep the call open for any time, to return its replies to
-  # AppendEntries in it. `waitedUs` is that time.
+  # With `mayWait`, the receiver may keep the call open for any time, to return replies in it:
+  # those to AppendEntries, to requests for a read index and to forwarded requests. `waitedUs` is that
+  # time.
   deliver @0 (frames :List(Data), mayWait :Bool) -> (replies :List(Data), waitedUs :UInt64);
 
   # Returns the bodies of the receiver's /status, /members, /readyz and /events, and its own part

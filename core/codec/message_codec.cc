@@ -74,6 +74,7 @@ struct Writer {
     to.setCommitIndex(request.commit_index.value());
     to.setRound(request.round.value());
     to.setTimeoutMs(to_ms(request.timeout));
+    to.setAllowsShortPromise(request.allows_short_promise);
     if (request.stamp) {
       to.setDatingBoot(request.stamp->boot.value());
       to.setDatingEchoUs(to_us(request.stamp->echo));
@@ -95,6 +96,7 @@ struct Writer {
     to.setShortOfDisk(reply.short_of_disk);
     to.setShortOfMemory(reply.short_of_memory);
     to.setAppliesLate(reply.applies_late);
+    to.setAwaitsCommits(reply.awaits_commits);
     to.setTellsLogEnd(reply.log_end_unknown.has_value());
     to.setLogEndUnknown(reply.log_end_unknown.value_or(false));
   }
@@ -129,6 +131,7 @@ struct Writer {
     to.setRound(heartbeat.round.value());
     to.setTimeoutMs(to_ms(heartbeat.timeout));
     to.setSilenceUs(to_us(heartbeat.silence));
+    to.setAllowsShortPromise(heartbeat.allows_short_promise);
   }
   void operator()(const raft::HeartbeatReply& reply) {
     auto to = builder.initHeartbeatReply();
@@ -238,7 +241,8 @@ Result<raft::MessageBody> read_append_entries(Body::AppendEntries::Reader from,
                               .commit_index = raft::Index(from.getCommitIndex()),
                               .round = raft::Round(from.getRound()),
                               .entries = {},
-                              .timeout = from.getTimeoutMs() * 1ms};
+                              .timeout = from.getTimeoutMs() * 1ms,
+                              .allows_short_promise = from.getAllowsShortPromise()};
   if (from.getDatingEchoUs() != 0) {
     request.stamp = raft::FreshnessStamp{.boot = raft::Boot(from.getDatingBoot()),
                                          .echo = Instant(duration_of(from.getDatingEchoUs())),
@@ -263,7 +267,8 @@ raft::AppendAccepted read_append_accepted(Body::AppendAccepted::Reader from) {
           .short_of_memory = from.getShortOfMemory(),
           .log_end_unknown =
               from.getTellsLogEnd() ? std::optional(from.getLogEndUnknown()) : std::nullopt,
-          .applies_late = from.getAppliesLate()};
+          .applies_late = from.getAppliesLate(),
+          .awaits_commits = from.getAwaitsCommits()};
 }
 
 raft::AppendRejected read_append_rejected(Body::AppendRejected::Reader from) {
@@ -353,7 +358,8 @@ raft::SnapshotAccepted read_snapshot_accepted(Body::SnapshotAccepted::Reader fro
 raft::Heartbeat read_heartbeat(Body::Heartbeat::Reader from) {
   return {.round = raft::Round(from.getRound()),
           .timeout = from.getTimeoutMs() * 1ms,
-          .silence = duration_of(from.getSilenceUs())};
+          .silence = duration_of(from.getSilenceUs()),
+          .allows_short_promise = from.getAllowsShortPromise()};
 }
 
 raft::HeartbeatReply read_heartbeat_reply(Body::HeartbeatReply::Reader from) {

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 #include "core/base/assert.h"
+#include "core/raft/blockage.h"
 #include "core/raft/leader_lease.h"
 #include "core/raft/membership.h"
 #include "core/raft/replication.h"
@@ -16,9 +17,9 @@ namespace anchor::raft {
 namespace {
 
 // Returns whether a leader other than `candidate` may be alive: this server leads, or has heard
-// from another leader within the minimum election timeout. It then ignores the candidate, so that a
-// server that was cut off or removed does not disturb the others (dissertation 4.2.3). Leases
-// depend on this (leader_lease.h).
+// from another leader within the minimum election timeout, and does not take it for dead. It then
+// ignores the candidate, so that a server that was cut off or removed does not disturb the others
+// (dissertation 4.2.3). Leases depend on this (leader_lease.h).
 bool leader_alive(const State& state, const Role& role, const Peer& candidate) {
   // A promise does not block the leader that received it: if that server asks for votes, it has
   // restarted or stepped down.
@@ -195,6 +196,31 @@ void handle_vote_reply(State& state, Role& role, const Message& message, const V
   if (!reply.granted || !candidate->election_deadline) return;
   candidate->granted.insert(message.from.id);
   count_votes(state, role);
+}
+
+// --- A leader whose process has ended -----------------------------------------------------------
+
+void suspect_leader(State& state, Follower& follower) {
+  if (follower.early_campaign || state.member_records.connected(*follower.leader) != nullptr)
+    return;
+  shorten_promise(state, follower.heard);
+  follower.early_campaign =
+      std::max(state.now, state.promise.until) + wait_for_turn(state, follower.leader->id);
+}
+
+void campaign_early(State& state, Role& role) {
+  auto* follower = std::get_if<Follower>(&role);
+  if (follower == nullptr || state.now < follower->early_campaign.value_or(Instant::max())) return;
+  follower->early_campaign.reset();
+  const Instant regular = *follower->election_deadline;
+  if (!follower->leader || state.now >= regular || !state.may_campaign() ||
+      disk_delays_campaign(state, *follower) || blockage_delays_campaign(state, *follower))
+    return;
+  const std::string reason = follower->leader->id.name() + " refuses connections";
+  state.output.events.push_back(LeaderLost{state.term(), reason});
+  start_pre_vote(state, role, reason);
+  auto* candidate = std::get_if<Candidate>(&role);
+  if (candidate != nullptr && candidate->pre_vote) candidate->election_deadline = regular;
 }
 
 // --- Stalled and damaged disks ------------------------------------------------------------------

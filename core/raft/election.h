@@ -28,6 +28,22 @@ void await_election(const State& state, Follower& follower);
 // Counts another server's vote or pre-vote. With a quorum of votes, the candidate becomes leader.
 void handle_vote_reply(State& state, Role& role, const Message& message, const VoteReply& reply);
 
+// --- A leader whose process has ended -----------------------------------------------------------
+
+// The host of such a leader ends its connections, and refuses new ones. A follower that sees both,
+// and misses two heartbeats, need not wait for its election timeout. A refusal alone may come from
+// a firewall, and silence alone from a pause, so neither changes anything.
+//
+// A wrong suspicion is safe, because every reported promise is kept (leader_lease.h). It deposes no
+// leader either, unless a quorum shares it: the campaign begins with a pre-vote, and the leader's
+// next message ends the suspicion.
+
+// Call when the leader's host has refused a connection. Requires: the follower has a leader.
+void suspect_leader(State& state, Follower& follower);
+// Starts a pre-vote if Follower::early_campaign has come. If that fails, the next one is due when
+// the first would have been.
+void campaign_early(State& state, Role& role);
+
 // --- Stalled and damaged disks ------------------------------------------------------------------
 
 // Returns whether this follower postpones its campaign because its disk is stalled, so that it

@@ -12,18 +12,20 @@ namespace anchor::raft {
 
 void send_heartbeat_if_late(State& state, const Leader& leader, const Progress& progress) {
   if (progress.rounds.appended >= progress.rounds.asked) return;
-  const auto asked = round_began(leader, progress.rounds.appended.next());
+  const auto asked =
+      round_began(leader, std::max(progress.rounds.awaited, progress.rounds.appended.next()));
   if (asked && state.now - *asked < state.options.heartbeat_interval / 2) return;
-  state.send(progress.peer, Heartbeat{.round = leader.round,
+  state.send(progress.peer, Heartbeat{.round = leader.round_for(progress),
                                       .timeout = timeout_to_tell(state, progress),
-                                      .silence = state.now - progress.last_heard});
+                                      .silence = state.now - progress.last_heard,
+                                      .allows_short_promise = allows_short_promise(state, leader)});
 }
 
 void handle_heartbeat(State& state, Follower& follower, const Heartbeat& heartbeat) {
   state.trust.led_by(*follower.leader);
   if (state.trust.contradicted()) return;
   follower.reached = std::max(follower.reached, state.now - heartbeat.silence);
-  const Duration promise = record_promise(state);
+  const Duration promise = record_promise(state, heartbeat.allows_short_promise);
   state.send(*follower.leader,
              HeartbeatReply{.round = heartbeat.round,
                             .promise = promise,

@@ -11,6 +11,12 @@
 namespace anchor::raft {
 namespace {
 
+// In heartbeat intervals. One heartbeat that is lost or late shows nothing.
+constexpr int kShortPromise = 2;
+// In election timeouts: about ten seconds. A reader with longer pauses may pay for a round, and
+// other clusters get the faster failover back.
+constexpr int kLeaseWanted = 32;
+
 // Returns how long the leader can rely on a promise if the follower's clock is the fastest that is
 // allowed, and the leader's the slowest.
 Duration shorten_for_drift(Duration promise, const Options& options) {
@@ -24,28 +30,39 @@ Duration shorten_for_drift(Duration promise, const Options& options) {
 void promise_to(State& state, const Peer& leader) {
   // A promise from a boot with a longer timeout may still be in force: it never gets shorter.
   const Instant until = state.now + state.options.election_timeout;
-  state.promise = Promise{leader, std::max(state.promise.until, until)};
+  state.promise.leader = leader;
+  state.promise.until = std::max(state.promise.until, until);
 }
 
-Duration record_promise(State& state) {
+Duration record_promise(State& state, bool may_be_short) {
   const Duration length = state.options.election_timeout;
   if (state.hard_state.longest_promise < length) {
     state.hard_state.longest_promise = length;
     state.writes.hard_state_changed();
   }
-  return length;
+  const Duration reported =
+      may_be_short ? kShortPromise * state.options.heartbeat_interval : length;
+  state.promise.reported_until = std::max(state.promise.reported_until, state.now + reported);
+  return reported;
+}
+
+void shorten_promise(State& state, Instant heard) {
+  const Instant missed = heard + kShortPromise * state.options.heartbeat_interval;
+  state.promise.until = std::max(state.promise.reported_until, missed);
 }
 
 void restore_promise(State& state) {
-  state.promise = Promise{std::nullopt, state.now + state.hard_state.longest_promise};
+  const Instant until = state.now + state.hard_state.longest_promise;
+  state.promise = Promise{.leader = std::nullopt, .until = until, .reported_until = until};
 }
 
 bool promised_to_another(const State& state, const Peer& candidate) {
   return state.now < state.promise.until && state.promise.leader != candidate;
 }
 
-void begin_round(State& state, Leader& leader) {
+void begin_round(State& state, Leader& leader, bool for_all) {
   ++leader.round;
+  if (for_all) leader.common_round = leader.round;
   leader.rounds_began.push_back(state.now);
   // Answers to older rounds are too late to be of any use.
   const Duration useful = std::max(2 * state.options.election_timeout, kLongestTimeout);
@@ -62,17 +79,25 @@ std::optional<Instant> round_began(const Leader& leader, Round round) {
 void hear_round(const State& state, const Leader& leader, Progress& progress, Round round,
                 Duration promise, Instant sent) {
   progress.rounds.echo = std::max(progress.rounds.echo, sent);
-  if (round > leader.round) return;
+  if (round > leader.round_for(progress)) return;
   const bool is_new =
       round > std::exchange(progress.rounds.answered, std::max(progress.rounds.answered, round));
   const auto began = round_began(leader, round);
   if (!began) return;
-  if (is_new) progress.timing.round_trip = state.now - *began;
+  if (is_new) progress.timing.round_trip = progress.timing.last_round_trip = state.now - *began;
   progress.rounds.led_at = std::max(progress.rounds.led_at, *began);
   // A promise counts for at most this leader's own timeout, so a wrong one does little harm.
   const Duration useful = std::clamp(promise, Duration(), state.options.election_timeout);
   progress.rounds.promised_until =
       std::max(progress.rounds.promised_until, *began + shorten_for_drift(useful, state.options));
+}
+
+void want_lease(const State& state, Leader& leader) {
+  leader.lease_wanted_until = state.now + kLeaseWanted * state.options.election_timeout;
+}
+
+bool allows_short_promise(const State& state, const Leader& leader) {
+  return state.now >= leader.lease_wanted_until;
 }
 
 bool holds_lease(const State& state, const Leader& leader) {

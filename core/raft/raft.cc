@@ -137,6 +137,7 @@ Follower* Raft::follower_of(const Message& message, std::optional<Duration> time
     return nullptr;
   }
   follower->heard = state_.now;
+  follower->early_campaign.reset();
   promise_to(state_, message.from);
   if (timeout) state_.timeout = bounded_timeout(state_.options, *timeout);
   follower->election_deadline =
@@ -233,6 +234,12 @@ void Raft::peer_unreachable(const ServerId& peer) {
   if (Progress* progress = leader->follower(peer)) progress->connection_lost();
 }
 
+void Raft::peer_refused(const ServerId& peer) {
+  auto* follower = std::get_if<Follower>(&role_);
+  if (follower != nullptr && follower->leader && follower->leader->id == peer)
+    suspect_leader(state_, *follower);
+}
+
 Leader& Raft::as_leader() {
   ANCHOR_ASSERT(is_leader());
   return std::get<Leader>(role_);
@@ -276,6 +283,11 @@ void Raft::request_read_index(std::uint64_t context, bool lease) {
   } else {
     state_.send(known->peer, ReadIndexRequest{context, lease});
   }
+}
+
+std::optional<Index> Raft::read_index_without_round(const ReadRequester& requester) const {
+  ANCHOR_ASSERT(is_leader());
+  return raft::read_index_without_round(state_, *leading(), requester);
 }
 
 std::optional<Freshness> Raft::freshness() const {
@@ -346,9 +358,12 @@ void Raft::commit() {
 void Raft::advance() {
   if (auto* leader = std::get_if<Leader>(&role_)) hand_over(*leader);
   if (const auto* follower = std::get_if<Follower>(&role_)) reach_log_end(state_, *follower);
+  campaign_early(state_, role_);
   expire_deadlines();
   if (auto* leader = std::get_if<Leader>(&role_)) {
     answer_confirmed_reads(state_, *leader);
+    ask_all_if_late(state_, *leader);
+    answer_without_round(state_, *leader);
     answer_by_lease(state_, *leader);
     ask_for_reads(state_, *leader, false);
     answer_confirmed_reads(state_, *leader);  // a sole voter confirms its own round
@@ -398,7 +413,10 @@ std::optional<Instant> Raft::deadline() const {
     }
     return role;
   };
-  if (const auto* follower = std::get_if<Follower>(&role_)) return due(follower->election_deadline);
+  if (const auto* follower = std::get_if<Follower>(&role_))
+    return due(follower->early_campaign
+                   ? std::min(follower->early_campaign, follower->election_deadline)
+                   : follower->election_deadline);
   const auto* candidate = std::get_if<Candidate>(&role_);
   return due(candidate != nullptr ? candidate->election_deadline
                                   : leader_deadline(state_, std::get<Leader>(role_)));

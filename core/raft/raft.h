@@ -60,6 +60,8 @@ class Raft {
   void persisted(WriteId id);
   // Call when the connection to the peer was lost: messages in flight may not have arrived.
   void peer_unreachable(const ServerId& peer);
+  // Call when the peer's host has refused a new connection.
+  void peer_refused(const ServerId& peer);
   // Call about once a second while a large message from the peer is arriving.
   void message_grows(const ServerId& peer) { note_growing_message(state_, role_, peer); }
   // Call when a connection to or from the peer was given up because no data got through.
@@ -85,6 +87,10 @@ class Raft {
   // leader, so the caller repeats them. With `lease` the leader may answer from its lease, without
   // asking a quorum. Requires: leader() is known, and `context` never falls in a boot.
   void request_read_index(std::uint64_t context, bool lease);
+  // For a query that a follower has forwarded in this term (reads.h). Requires: this server leads.
+  std::optional<Index> read_index_without_round(const ReadRequester& requester) const;
+  // Sets whether this server asks its leader to tell it of each commit without delay.
+  void set_awaits_commits(bool awaits) { state_.awaits_commits = awaits; }
 
   // Call when a snapshot of this server's own state is durable.
   void snapshot_saved(const SnapshotFile& file) { raft::snapshot_saved(state_, role_, file); }

@@ -26,17 +26,18 @@ Index durable_match(const State& state, const Follower& follower) {
   return std::min(follower.verified, state.log.durable_index());
 }
 
-void accept(State& state, const Follower& follower, Index match, Round round, WriteId after = {}) {
+void accept(State& state, const Follower& follower, Index match, const AppendEntries& request,
+            WriteId after = {}) {
   AppendAccepted reply = acceptance(state, match);
-  reply.round = round;
-  reply.promise = record_promise(state);
+  reply.round = request.round;
+  reply.promise = record_promise(state, request.allows_short_promise);
   reply.sent = state.now;
   if (state.needs_snapshot()) reply.snapshot_wanted = state.needed_snapshot_index();
   state.send(*follower.leader, reply, after);
 }
 
 void reject(State& state, const Follower& follower, const AppendEntries& request) {
-  const Duration promise = record_promise(state);
+  const Duration promise = record_promise(state, request.allows_short_promise);
   state.send(*follower.leader,
              AppendRejected{.previous_index = request.previous.index,
                             .hint = state.log.possible_agreement(request.previous),
@@ -69,7 +70,8 @@ AppendAccepted acceptance(const State& state, Index match) {
           .short_of_disk = state.shortage.of_disk(),
           .short_of_memory = state.shortage.of_memory(),
           .log_end_unknown = end_unknown,
-          .applies_late = state.shortage.of_time()};
+          .applies_late = state.shortage.of_time(),
+          .awaits_commits = state.awaits_commits};
 }
 
 bool contradicts(const State& state, const Follower& follower, LogPosition position) {
@@ -119,12 +121,12 @@ void handle_append_entries(State& state, Follower& follower, const AppendEntries
     state.member_records.learn(state.configuration(), request.member_records);
 
   if (prompt) {
-    accept(state, follower, durable_match(state, follower), request.round);
+    accept(state, follower, durable_match(state, follower), request);
   }
   if (!request.entries.empty()) {
     const WriteId write = state.log.write_of(last_new, state.writes.next());
     if (prompt && write <= state.writes.durable()) return;  // already acknowledged above
-    accept(state, follower, last_new, request.round, write);
+    accept(state, follower, last_new, request, write);
   }
 }
 
@@ -147,6 +149,7 @@ void handle_append_accepted(State& state, Progress& progress, const AppendAccept
   progress.health.short_of_disk = reply.short_of_disk;
   progress.health.short_of_memory = reply.short_of_memory;
   progress.health.applies_late = reply.applies_late;
+  progress.health.awaits_commits = reply.awaits_commits;
   // A follower that does not say so counts as repaired when it has caught up.
   progress.health.being_repaired = reply.log_end_unknown.value_or(
       progress.health.being_repaired && progress.match < state.commit_index);
@@ -185,20 +188,24 @@ void send_append(State& state, Leader& leader, Progress& progress, std::vector<E
   // If the follower needs compacted entries, this is a heartbeat, and the log's base is `previous`.
   const Index previous = std::max(progress.next.previous(), state.log.base().index);
   progress.told.commit_index = state.commit_index;
-  progress.rounds.asked = leader.round;
+  Rounds& rounds = progress.rounds;
+  const Round before = std::exchange(rounds.asked, leader.round_for(progress));
+  if (rounds.appended >= before) rounds.awaited = rounds.asked;
   std::vector<MemberRecord> records;
   if (progress.told.member_records < state.member_records.revision()) {
     progress.told.member_records = state.member_records.revision();
     records = state.member_records.all();
   }
   if (!entries.empty()) progress.next = progress.next + entries.size();
-  state.send(progress.peer, AppendEntries{.previous = {previous, *state.log.term_at(previous)},
-                                          .commit_index = state.commit_index,
-                                          .round = leader.round,
-                                          .entries = std::move(entries),
-                                          .stamp = stamp(state, leader, progress),
-                                          .member_records = std::move(records),
-                                          .timeout = timeout_to_tell(state, progress)});
+  state.send(progress.peer,
+             AppendEntries{.previous = {previous, *state.log.term_at(previous)},
+                           .commit_index = state.commit_index,
+                           .round = rounds.asked,
+                           .entries = std::move(entries),
+                           .stamp = stamp(state, leader, progress),
+                           .member_records = std::move(records),
+                           .timeout = timeout_to_tell(state, progress),
+                           .allows_short_promise = allows_short_promise(state, leader)});
 }
 
 // Sends a follower the entries that it lacks, within its window, or parts of a snapshot. Returns
@@ -246,16 +253,28 @@ bool send_entries(State& state, Leader& leader, Progress& progress) {
   return sent;
 }
 
+// Returns whether to tell the follower of a commit without waiting for the timer. While entries are
+// uncommitted, writes overlap, and the next entries or the next commit tell it soon enough.
+//
+// A notice is an AppendEntries like any other, so its time has no part in safety: the follower
+// commits only what it knows to match (learn_commit_index).
+bool awaits_notice(const State& state, const Progress& progress) {
+  return progress.health.awaits_commits && progress.replicating() &&
+         state.commit_index == state.log.last().index;
+}
+
 }  // namespace
 
 void replicate(State& state, Leader& leader) {
   const bool notice = leader.commit_notice_due && *leader.commit_notice_due <= state.now;
   if (notice) leader.commit_notice_due.reset();
   for (auto& [id, progress] : leader.followers) {
-    if (progress.rounds.asked < leader.round) send_heartbeat_if_late(state, leader, progress);
+    const bool unasked = progress.rounds.asked < leader.round_for(progress);
+    if (unasked) send_heartbeat_if_late(state, leader, progress);
     if (send_entries(state, leader, progress)) continue;
-    const bool untold = notice && progress.told.commit_index < state.commit_index;
-    if (progress.rounds.asked < leader.round || untold) send_append(state, leader, progress, {});
+    const bool untold = progress.told.commit_index < state.commit_index &&
+                        (notice || awaits_notice(state, progress));
+    if (unasked || untold) send_append(state, leader, progress, {});
   }
   const auto told = [&](const auto& follower) {
     return follower.second.told.commit_index == state.commit_index;
@@ -288,6 +307,7 @@ Instant quorum_lost(const State& state, const Leader& leader) {
 Instant leader_deadline(const State& state, const Leader& leader) {
   Instant due = std::min(leader.heartbeat_due, quorum_lost(state, leader));
   if (leader.commit_notice_due) due = std::min(due, *leader.commit_notice_due);
+  if (const auto late = read_round_late_at(leader)) due = std::min(due, *late);
   if (leader.transfer) due = std::min(due, leader.transfer->deadline);
   if (leader.hold) due = std::min(due, leader.hold->deadline);
   if (const auto chunk = snapshot_deadline(state, leader)) due = std::min(due, *chunk);

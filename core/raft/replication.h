@@ -34,7 +34,7 @@ void handle_append_accepted(State& state, Progress& progress, const AppendAccept
 void handle_append_rejected(const State& state, Progress& progress, const AppendRejected& reply);
 
 // Sends each follower the entries that it lacks, within its window. A follower that gets no entries
-// gets a heartbeat if a new round has begun or a commit index update is due.
+// gets a heartbeat if a new round is meant for it, or if it is to be told of a commit.
 void replicate(State& state, Leader& leader);
 
 // Returns the time of the leader's last contact with a quorum, counting itself.

@@ -36,6 +36,8 @@ struct Promise {
   // Nullopt after a restart, because the leader's identity is not stored.
   std::optional<Peer> leader{};
   Instant until{};
+  // Leaders may rely on the promise until then. Invariant: not after `until`.
+  Instant reported_until{};
 };
 
 // A time in which something is not tried again. Each is twice as long as the last, up to `longest`,
@@ -101,6 +103,8 @@ struct State {
   Promise promise{};
   // A committed configuration has removed this server permanently, so it does not campaign.
   bool removed = false;
+  // See AppendAccepted::awaits_commits.
+  bool awaits_commits = false;
 
   // For slow links, disks and processes (waits.h).
   Measurements measurements;
@@ -198,6 +202,8 @@ struct Follower {
   // How long this server waits for the leader's next message, before it is stretched (waits.h). It
   // is a new random time for each leader and each vote.
   Duration patience{};
+  // When it tries a pre-vote, since the leader's process seems to have ended (election.h).
+  std::optional<Instant> early_campaign{};
   // The log matches this leader's up to this entry. No entry up to here is cut in this term.
   Index verified{};
   // The newest round of this leader that was answered.
@@ -256,6 +262,10 @@ struct Leader {
   }
 
   bool paused() const { return transfer || hold; }
+  // Returns the newest round that is meant for this follower.
+  Round round_for(const Progress& progress) const {
+    return std::max(common_round, progress.rounds.chosen);
+  }
 
   Followers followers{};
   Instant heartbeat_due{};
@@ -269,6 +279,10 @@ struct Leader {
   // The newest round, and when the latest rounds began, the newest last.
   Round round{};
   std::deque<Instant> rounds_began{};
+  // The newest round for all followers. Later ones are for a quorum only (reads.h).
+  Round common_round{};
+  // Until then it asks for long promises, because it has had lease reads.
+  Instant lease_wanted_until{};
   // The leader has asked another server to campaign. Voters may elect that one before their
   // promises to this leader end, so the lease is void.
   bool lease_given_up = false;

@@ -10,6 +10,13 @@ Duration stretched(Duration patience, Duration timeout, const Options& options) 
   return patience * timeout.count() / options.election_timeout.count();
 }
 
+Duration round_trip_to_quorum(const State& state) {
+  return quorum_delay(state, [&](const ServerId& id) {
+    const Measurements::Link* link = state.measurements.link(id);
+    return link == nullptr ? Duration() : link->round_trip.peak(state.now);
+  });
+}
+
 }  // namespace
 
 // TCP needs a round trip to replace a lost packet, and a queue may double the round trip before the
@@ -24,10 +31,7 @@ Duration bounded_timeout(const Options& options, Duration wanted) {
 }
 
 Duration measured_timeout(const State& state) {
-  return timeout_for(state.options, quorum_delay(state, [&](const ServerId& id) {
-                       const Measurements::Link* link = state.measurements.link(id);
-                       return link == nullptr ? Duration() : link->round_trip.peak(state.now);
-                     }));
+  return timeout_for(state.options, round_trip_to_quorum(state));
 }
 
 Instant campaign_due(const State& state, Duration patience) {
@@ -40,6 +44,15 @@ Instant election_given_up(const State& state, Duration patience) {
   const Duration doubled = state.options.election_timeout * (1 << std::min(failed, kMostDoublings));
   const Duration wait = stretched(patience, std::max(state.timeout, doubled), state.options);
   return std::max(state.now + wait + wait_for_votes(state), state.promise.until);
+}
+
+// The random part also gives the others' promises time to end: they may have heard the leader last.
+Duration wait_for_turn(State& state, const ServerId& leader) {
+  const Duration interval = state.options.heartbeat_interval;
+  const auto is_earlier = [&](const ServerId& id) { return id < state.self.id && id != leader; };
+  const Duration turn = interval / 2 + 2 * round_trip_to_quorum(state) + wait_for_votes(state);
+  return std::ranges::count_if(state.configuration().voters, is_earlier) * turn +
+         state.random.between(interval / 10, interval / 4);
 }
 
 Duration wait_for_votes(const State& state) {

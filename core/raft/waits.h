@@ -8,8 +8,8 @@ namespace anchor::raft {
 
 // How long a server waits for the others. The configured election timeout is the shortest wait.
 // Waits grow with the delays that the server measures, up to a bound, and shrink with them. A wait
-// only decides when a server gives up, so no guarantee depends on it: promises keep the configured
-// length (leader_lease.h).
+// only decides when a server gives up, so no guarantee depends on it: no promise follows a
+// measurement (leader_lease.h).
 
 // --- Tuning -------------------------------------------------------------------------------------
 
@@ -54,6 +54,10 @@ Instant campaign_due(const State& state, Duration patience);
 // The same for a server whose term and vote have just become durable. It also waits for the disks
 // of a quorum, and twice as long after each failed election, up to eight configured timeouts.
 Instant election_given_up(const State& state, Duration patience);
+// Returns how long this server lets other voters go first when `leader` seems dead. All notice that
+// together, so random waits would have to be long to avoid split votes. They take turns instead, in
+// the order of their ids, and a turn lasts until the requests for votes should have arrived.
+Duration wait_for_turn(State& state, const ServerId& leader);
 // Returns how long to allow for the other voters' writes of their hard state.
 Duration wait_for_votes(const State& state);
 // Returns what slow links and disks may add to a transfer or a change of the members; zero if both

@@ -86,6 +86,7 @@ Output Replica::step(Instant now, std::span<const Input> inputs) {
   requests_.expire(state_);
   leader_contact_.forget_answered(requests_);
   reads_.forget_answered(requests_);
+  follow_waiters();
 
   state_.store.release_memory(kReleasedPerStep);
   state_.unused_stores.release(kReleasedPerStep);
@@ -220,6 +221,16 @@ void Replica::take(const ClientRequest& input) {
 void Replica::take(const PeerUnreachable& input) {
   state_.raft.peer_unreachable(input.peer);
   leader_contact_.connection_lost(state_, input.peer);
+}
+
+void Replica::take(const Watched& input) {
+  is_watched_ = input.by_any;
+  follow_waiters();
+}
+
+// Other requests learn what they need from the leader's answer.
+void Replica::follow_waiters() {
+  state_.raft.set_awaits_commits(is_watched_ || requests_.has_lock_waiters());
 }
 
 void Replica::take(const ClusterReplaced& /*input*/) {

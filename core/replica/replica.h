@@ -68,6 +68,8 @@ class Replica {
   std::uint64_t feature_level() const { return features_.level(); }
   // Returns whether requests may be judged by the rights in store() (FeatureNotes::rights_known).
   bool rights_known() const { return features_.rights_known(state_); }
+  // Returns what the last input Watched has said.
+  bool is_watched() const { return is_watched_; }
   // Returns whether a snapshot of this replica's state is being saved.
   bool saves_snapshot() const { return snapshots_.saving(); }
   // Returns the work of the last step for commands and reads that it has left unfinished.
@@ -84,6 +86,8 @@ class Replica {
   void take(const ClientGone& input) { requests_.client_gone(state_, input); }
   void take(const Persisted& input) { state_.policy.persisted(state_.raft, input.id); }
   void take(const PeerUnreachable& input);
+  void take(const PeerRefused& input) { state_.raft.peer_refused(input.peer); }
+  void take(const Watched& input);
   void take(const PeerMessageGrows& input) { state_.raft.message_grows(input.peer); }
   void take(const PeerTimedOut& input) { state_.raft.peer_timed_out(input.peer); }
   void take(const PeerConnected& input) { state_.raft.connected(input.start); }
@@ -112,6 +116,7 @@ class Replica {
   void take(const SnapshotReceived& input);
   void take(const CompressionJobDone& input) { compression_.job_done(state_, input); }
 
+  void follow_waiters();
   void make_room_for(const raft::SnapshotFile& file);
   void replace_state(kv::Store store);
   void advance();
@@ -149,6 +154,7 @@ class Replica {
   CompressionUpkeep compression_;
   UnseenChanges unseen_;
   std::vector<OwnTransaction> own_transactions_;
+  bool is_watched_ = false;
 };
 
 }  // namespace anchor

@@ -86,6 +86,11 @@ struct ClientGone {
   bool may_listen = false;
 };
 
+// Whether any client watches keys on this server. A new replica assumes that none does.
+struct Watched {
+  bool by_any = false;
+};
+
 // The batch `id` and all batches before it are durable.
 struct Persisted {
   raft::WriteId id;
@@ -93,6 +98,11 @@ struct Persisted {
 
 // The transport lost its connection to the peer; messages in flight may be lost.
 struct PeerUnreachable {
+  raft::ServerId peer;
+};
+
+// The peer's host has refused a new connection, and this server has none to the peer.
+struct PeerRefused {
   raft::ServerId peer;
 };
 
@@ -209,7 +219,8 @@ using Input =
                  PeerDisconnected, RefusedAsOutdated, DiskRoom, MemoryRoom, EntriesRead, Stopping,
                  SnapshotAsked, PurgeAsked, TrimAsked, ShrinkAsked, SnapshotSaved, SnapshotWritten,
                  SnapshotReceived, ClusterReplaced, SnapshotRetry, raft::DiskDamage, PeerDamaged,
-                 WallClock, CompressionJobDone, SmallestMemory, PeerTimedOut, PeerMessageGrows>;
+                 WallClock, CompressionJobDone, SmallestMemory, PeerTimedOut, PeerMessageGrows,
+                 PeerRefused, Watched>;
 
 // --- Output -----------------------------------------------------------------------------------
 

@@ -48,13 +48,15 @@ KjEventPort::~KjEventPort() noexcept {
 }
 
 kj::Timer& KjEventPort::timer() {
+  // The caller may start a wait, for which drain() must set the loop's timer.
+  has_work_ = true;
   timer_.advanceTo(kj_time_of(loop_));
   return timer_;
 }
 
 void KjEventPort::drain() {
   ANCHOR_ASSERT(!draining_);
-  if (closing_) return;
+  if (closing_ || (!has_work_ && !woken_)) return;
   draining_ = true;
   timer();
   // Runs KJ's events, and calls poll() whenever there are none, until poll() brings no more.
@@ -92,12 +94,13 @@ void KjEventPort::forget(Flushable& flushable) {
 }
 
 void KjEventPort::setRunnable(bool runnable) {
-  keep_loop_awake(runnable);
+  if (runnable) keep_loop_awake(true);
 }
 
 void KjEventPort::keep_loop_awake(bool awake) {
   // Work that arises during drain() is done before drain() ends.
   if (draining_ || closing_) return;
+  has_work_ = awake;
   if (awake) {
     uv_idle_start(&idle_, [](uv_idle_t*) {});
   } else {
@@ -115,7 +118,10 @@ void KjEventPort::arm_timer() {
   // Rounded up; otherwise the loop would spin for the last fraction of a millisecond.
   KJ_IF_MAYBE (timeout_ms, timer_.timeoutToNextEvent(kj_time_of(loop_), kj::MILLISECONDS,
                                                      std::numeric_limits<std::uint32_t>::max())) {
-    uv_timer_start(&timer_handle_, [](uv_timer_t*) {}, *timeout_ms, 0);
+    uv_timer_start(
+        &timer_handle_,
+        [](uv_timer_t* timer) { static_cast<KjEventPort*>(timer->data)->has_work_ = true; },
+        *timeout_ms, 0);
   } else {
     uv_timer_stop(&timer_handle_);
   }

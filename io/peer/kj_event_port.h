@@ -91,6 +91,8 @@ class KjEventPort final : private kj::EventPort {
   // Null in place of each destroyed object.
   std::vector<Flushable*> dirty_;
   bool draining_ = false;
+  // KJ has events, an object is dirty, or a timer is new or due. Most calls of drain() find none.
+  bool has_work_ = false;
 
   kj::EventLoop events_;
   kj::WaitScope scope_;

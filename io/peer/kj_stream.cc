@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "core/base/assert.h"
 #include "io/net/socket_address.h"
@@ -56,14 +57,9 @@ UvSocketPointer accept_socket(uv_loop_t* loop, const TcpAccept& accept, HandleCo
 // must not be used.
 class KjStream::Read {
  public:
-  Read(kj::PromiseFulfiller<size_t>& fulfiller, KjStream& stream, char* buffer,
-       std::size_t min_bytes, std::size_t max_bytes, std::size_t filled_bytes)
-      : fulfiller_(fulfiller),
-        stream_(&stream),
-        buffer_(buffer),
-        min_bytes_(min_bytes),
-        max_bytes_(max_bytes),
-        filled_bytes_(filled_bytes) {
+  Read(kj::PromiseFulfiller<size_t>& fulfiller, KjStream& stream, std::span<char> buffer,
+       std::size_t filled_bytes)
+      : fulfiller_(fulfiller), stream_(&stream), buffer_(buffer), filled_bytes_(filled_bytes) {
     stream_->read_ = this;
   }
   ~Read() noexcept(false) { release(); }
@@ -74,13 +70,11 @@ class KjStream::Read {
     if (stream_ != nullptr && stream_->read_ == this) stream_->read_ = nullptr;
     stream_ = nullptr;
   }
-  uv_buf_t room() const {
-    return uv_buf_init(buffer_ + filled_bytes_, static_cast<unsigned>(max_bytes_ - filled_bytes_));
-  }
+  std::span<char> room() const { return buffer_.subspan(filled_bytes_); }
   // Call when `size` more bytes are in the buffer.
   void filled(std::size_t size) {
     filled_bytes_ += size;
-    if (filled_bytes_ >= min_bytes_) finish();
+    if (filled_bytes_ == buffer_.size()) finish();
   }
   void finish() {
     release();
@@ -94,19 +88,14 @@ class KjStream::Read {
  private:
   kj::PromiseFulfiller<size_t>& fulfiller_;
   KjStream* stream_;
-  char* buffer_;
-  std::size_t min_bytes_;
-  std::size_t max_bytes_;
+  std::span<char> buffer_;
   std::size_t filled_bytes_;
 };
 
 KjStream::KjStream(KjEventPort& port, UvSocketPointer socket)
-    : Flushable(port), socket_(std::move(socket)), when_disconnected_(nullptr) {
+    : Flushable(port), socket_(std::move(socket)) {
   socket_->stream = this;
   configure(socket_->tcp);
-  auto pair = kj::newPromiseAndFulfiller<void>();
-  disconnected_ = kj::mv(pair.fulfiller);
-  when_disconnected_ = pair.promise.fork();
   // Reads always, so that the end of the connection is noticed, but not more than the buffer holds.
   start_reading();
 }
@@ -147,9 +136,10 @@ void KjStream::stop_reading() {
 
 uv_buf_t KjStream::room() {
   if (tls_) return uv_buf_init(buffer_.data(), kBufferBytes);
-  // A large message is read directly into KJ's buffer. The first byte never is, because it may
+  // A large message is read directly into its own memory. The first byte never is, because it may
   // begin TLS.
-  if (received_any_ && read_ != nullptr && read_->room().len >= kBufferBytes) return read_->room();
+  if (received_any_ && read_ != nullptr && read_->room().size() >= kBufferBytes)
+    return uv_buf_init(read_->room().data(), static_cast<unsigned>(read_->room().size()));
   // Moves the rest to the front; otherwise reads would shrink to the space at the buffer's end.
   if (begin_ == end_ || kBufferBytes - end_ < kLeastRoomBytes) {
     std::copy(buffer_.data() + begin_, buffer_.data() + end_, buffer_.data());
@@ -185,51 +175,61 @@ void KjStream::received(ssize_t size_or_error, const uv_buf_t& where) {
     end_ += size;
   }
   if (end_ > begin_ && !std::exchange(received_content_, true)) refuse_http_answer();
-  if (read_ != nullptr) {
-    const uv_buf_t room = read_->room();
-    read_->filled(take(room.base, room.len));
-  }
+  if (read_ != nullptr) read_->filled(take(read_->room()));
   if (!has_room()) stop_reading();
 }
 
-std::size_t KjStream::take(char* to, std::size_t max_bytes) {
-  const std::size_t size = std::min(max_bytes, end_ - begin_);
-  std::copy_n((tls_ ? decrypted_.data() : buffer_.data()) + begin_, size, to);
+std::size_t KjStream::take(std::span<char> to) {
+  const std::size_t size = std::min(to.size(), end_ - begin_);
+  std::copy_n((tls_ ? decrypted_.data() : buffer_.data()) + begin_, size, to.data());
   begin_ += size;
+  if (has_room()) start_reading();
   return size;
 }
 
-kj::Promise<size_t> KjStream::tryRead(void* buffer, size_t min_bytes, size_t max_bytes) {
+kj::Promise<std::size_t> KjStream::read(std::span<char> to) {
   ANCHOR_ASSERT(read_ == nullptr, "one read at a time");
-  auto* to = static_cast<char*>(buffer);
-  const std::size_t taken = take(to, max_bytes);
-  if (has_room()) start_reading();
-  if (taken >= min_bytes || input_ended_) return taken;
+  const std::size_t taken = take(to);
+  if (taken == to.size() || input_ended_) return taken;
   KJ_IF_MAYBE (reason, broken_) {
     return kj::cp(*reason);
   }
-  return kj::newAdaptedPromise<size_t, Read>(*this, to, min_bytes, max_bytes, taken);
+  return kj::newAdaptedPromise<size_t, Read>(*this, to, taken);
 }
 
 // --- Writing ----------------------------------------------------------------------------------
 
-kj::Promise<void> KjStream::write(const void* buffer, size_t size) {
-  const kj::ArrayPtr<const kj::byte> piece(static_cast<const kj::byte*>(buffer), size);
-  return write(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>>(&piece, 1));
+void KjStream::write(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> pieces) {
+  if (muted_ || broken_ != nullptr) return;
+  std::size_t bytes = 0;
+  for (const auto& piece : pieces) bytes += piece.size();
+  if (bytes >= least_write_bytes_ || output_.size() >= kBufferBytes) mark_dirty();
+  // Copying a large message costs more than a system call.
+  const bool is_direct = bytes >= kBufferBytes && !tls_ && socket_->writing.empty();
+  std::size_t written = is_direct ? write_directly(pieces) : 0;
+  for (const auto& piece : pieces) {
+    const std::size_t skipped = std::min(written, piece.size());
+    written -= skipped;
+    output_.append(piece.asChars().begin() + skipped, piece.size() - skipped);
+  }
 }
 
-kj::Promise<void> KjStream::write(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> pieces) {
-  if (muted_) return kj::READY_NOW;
-  KJ_IF_MAYBE (reason, broken_) {
-    return kj::cp(*reason);
+// Writes the output and then the pieces, as far as the socket takes them. Returns the number of
+// bytes of the pieces that it has taken. flush() meets an error again, and handles it.
+std::size_t KjStream::write_directly(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> pieces) {
+  std::vector buffers{uv_buf_init(output_.data(), static_cast<unsigned>(output_.size()))};
+  for (const auto& piece : pieces) {
+    buffers.push_back(uv_buf_init(const_cast<char*>(piece.asChars().begin()),
+                                  static_cast<unsigned>(piece.size())));
   }
-  const std::size_t before = output_.size();
-  for (const auto& piece : pieces) output_.append(piece.asChars().begin(), piece.size());
-  if (output_.size() - before >= least_write_bytes_ || before >= kBufferBytes) mark_dirty();
-  if (output_.size() + socket_->writing.size() <= kOutputBytes) return kj::READY_NOW;
-  auto pair = kj::newPromiseAndFulfiller<void>();
-  writer_ = kj::mv(pair.fulfiller);
-  return kj::mv(pair.promise);
+  const int result = uv_try_write(as_uv_stream(socket_->tcp), buffers.data(),
+                                  static_cast<unsigned>(buffers.size()));
+  // The kernel reports a timeout only once.
+  if (result < 0 && result != UV_EAGAIN && socket_error_ == 0) socket_error_ = result;
+  const auto written = static_cast<std::size_t>(std::max(result, 0));
+  const std::size_t of_output = std::min(written, output_.size());
+  output_.erase(0, of_output);
+  return written - of_output;
 }
 
 void KjStream::flush() {
@@ -243,7 +243,7 @@ void KjStream::flush() {
     }
     write_rest(written < 0 ? 0 : static_cast<std::size_t>(written));
   }
-  output_progressed();
+  shut_down_if_flushed();
 }
 
 void KjStream::write_rest(std::size_t written_bytes) {
@@ -274,7 +274,7 @@ void KjStream::write_done(int status) {
     return socket_failed(status);
   }
   if (!output_.empty() || (tls_ && !tls_->output().empty())) mark_dirty();
-  output_progressed();
+  shut_down_if_flushed();
 }
 
 void KjStream::socket_failed(int error) {
@@ -282,21 +282,7 @@ void KjStream::socket_failed(int error) {
   break_off(disconnected(uv_strerror(error)));
 }
 
-void KjStream::output_progressed() {
-  if (output_.size() + socket_->writing.size() <= kOutputBytes) {
-    KJ_IF_MAYBE (writer, writer_) {
-      (*writer)->fulfill();
-      writer_ = nullptr;
-    }
-  }
-  shut_down_if_flushed();
-}
-
-kj::Promise<void> KjStream::whenWriteDisconnected() {
-  return when_disconnected_.addBranch();
-}
-
-void KjStream::shutdownWrite() {
+void KjStream::shut_down() {
   shut_down_wanted_ = true;
   mark_dirty();
 }
@@ -320,11 +306,6 @@ void KjStream::break_off(kj::Exception&& reason) {
   broken_ = kj::cp(reason);
   end_handshake_unless_established();
   if (read_ != nullptr) read_->reject(kj::cp(reason));
-  KJ_IF_MAYBE (writer, writer_) {
-    (*writer)->reject(kj::cp(reason));
-    writer_ = nullptr;
-  }
-  disconnected_->fulfill();
 }
 
 std::string KjStream::peer_name() const {

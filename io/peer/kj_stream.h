@@ -1,6 +1,6 @@
 #pragma once
 
-#include <kj/async-io.h>
+#include <kj/async.h>
 #include <uv.h>
 
 #include <array>
@@ -10,6 +10,7 @@
 #include <limits>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -41,20 +42,15 @@ using UvSocketPointer = std::unique_ptr<UvSocket, CloseHandle<UvSocket>>;
 // Accepts the connection that waits at a listener. Returns null if that fails.
 UvSocketPointer accept_socket(uv_loop_t* loop, const TcpAccept& accept, HandleCount& open_handles);
 
-// KJ's streams have no virtual destructor: kj::Own destroys them by their own type.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wnon-virtual-dtor"
-
-// A connected TCP socket as a stream of KJ. All output of a turn of the loop leaves in one write at
-// its end. Since KJ waits for each write before it makes the next, a write counts as done when its
-// bytes are in memory, up to a limit. Its many fields are the state of both directions, which TLS
+// A connected TCP socket, with reads that are KJ's promises. All output of a turn of the loop
+// leaves in one write at its end. Its many fields are the state of both directions, which TLS
 // couples.
-class KjStream final : public kj::AsyncIoStream, private Flushable {
+class KjStream final : private Flushable {
  public:
   // Requires: the socket is connected.
   KjStream(KjEventPort& port, UvSocketPointer socket);
   // Tries once to write the remaining output.
-  ~KjStream() noexcept(false);
+  ~KjStream() noexcept(false) override;
 
   // Lets the first byte that arrives decide whether the connection uses TLS, and breaks it off if
   // the policy does not allow that. Call this or connect_tls() before anything else.
@@ -93,18 +89,22 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
   // Returns the address of the other side, for people to read.
   std::string peer_name() const;
 
-  kj::Promise<size_t> tryRead(void* buffer, size_t min_bytes, size_t max_bytes) override;
-  kj::Promise<void> write(const void* buffer, size_t size) override;
-  kj::Promise<void> write(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> pieces) override;
-  kj::Promise<void> whenWriteDisconnected() override;
-  void shutdownWrite() override;
+  // Moves bytes that have already arrived to the start of `to`, and returns their number.
+  std::size_t take(std::span<char> to);
+  // Fills `to`, and returns the number of bytes, which is smaller only at the end of the input. The
+  // promise is rejected if the connection is broken. Requires: no other read waits.
+  kj::Promise<std::size_t> read(std::span<char> to);
+  // Queues the bytes, however many wait already. If they cannot be sent, read() fails.
+  void write(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> pieces);
+  // Ends the output after the bytes that wait.
+  void shut_down();
 
  private:
   class Read;
   static constexpr std::size_t kBufferBytes = 64 << 10;
   // Minimum free space in the buffer for a read.
   static constexpr std::size_t kLeastRoomBytes = 8 << 10;
-  // While more output than this waits, a write is not done.
+  // The memory for output is kept up to this size.
   static constexpr std::size_t kOutputBytes = 1 << 20;
   static constexpr std::size_t kNoLimit = std::numeric_limits<std::size_t>::max();
 
@@ -114,18 +114,17 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
   bool has_room() const { return end_ - begin_ + kLeastRoomBytes <= kBufferBytes; }
   uv_buf_t room();
   void received(ssize_t size_or_error, const uv_buf_t& where);
-  std::size_t take(char* to, std::size_t max_bytes);
   bool check_first_byte(char first);
   void refuse_http_answer();
   void decrypt(std::string_view bytes);
   void encrypt_output();
   void end_handshake_unless_established();
   void fail_tls(const std::string& problem, std::string alert);
+  std::size_t write_directly(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>> pieces);
   void write_rest(std::size_t written_bytes);
   void write_done(int status);
   void shut_down_if_flushed();
   void socket_failed(int error);
-  void output_progressed();
   void break_off(kj::Exception&& reason);
 
   UvSocketPointer socket_;
@@ -153,17 +152,12 @@ class KjStream final : public kj::AsyncIoStream, private Flushable {
   Read* read_ = nullptr;  // the read that waits, or null
 
   std::string output_;
-  kj::Maybe<kj::Own<kj::PromiseFulfiller<void>>> writer_;  // waits for room
   std::size_t least_write_bytes_ = 0;
   bool muted_ = false;
   bool shut_down_wanted_ = false;
 
   kj::Maybe<kj::Exception> broken_;
   int socket_error_ = 0;  // the first one, as a code of libuv
-  kj::Own<kj::PromiseFulfiller<void>> disconnected_;
-  kj::ForkedPromise<void> when_disconnected_;
 };
-
-#pragma GCC diagnostic pop
 
 }  // namespace anchor::io

@@ -113,6 +113,8 @@ class PeerTransportHandler {
   virtual void on_accept_failed(const Error& error) = 0;
   // An attempt to connect failed. The transport keeps trying.
   virtual void on_connect_failed(const raft::ServerId& peer, const Error& error) = 0;
+  // The peer's host has refused a connection, and this server has none to the peer.
+  virtual void on_connection_refused(const raft::ServerId& /*peer*/) {}
   // An outgoing connection broke after messages were sent over it: they may be lost.
   virtual void on_peer_unreachable(const raft::ServerId& peer) = 0;
   // A connection to or from the peer was given up, because this server's data did not get through.
@@ -216,6 +218,8 @@ struct PeerContext {
   PeerRecords* records = nullptr;
   // Tells the transport that a member has connected.
   std::function<void(const PeerHello&)> welcomed{};
+  // Tells the transport that a connection to this address was refused.
+  std::function<void(const std::string&)> refused{};
   // Servers that do not know this feature level are refused.
   std::uint64_t required_level = kv::kOldestPeerLevel;
   HandleCount open_handles{};

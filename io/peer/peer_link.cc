@@ -15,8 +15,20 @@
 namespace anchor::io {
 namespace {
 
+// With more bytes than this on their way, a small message takes the second connection.
+constexpr std::size_t kBusyBytes = 128 << 10;
+
 std::optional<Instant> older_call(std::optional<Instant> one, std::optional<Instant> other) {
   return !one || (other && *other < *one) ? other : one;
+}
+
+// Returns whether the message may travel in the answer to a call of its receiver.
+bool is_reply(const raft::MessageBody& body, std::size_t frame_bytes) {
+  return frame_bytes <= raft::kOvertakingBytesMost &&
+         (std::holds_alternative<raft::AppendAccepted>(body) ||
+          std::holds_alternative<raft::AppendRejected>(body) ||
+          std::holds_alternative<raft::ReadIndexReply>(body) ||
+          std::holds_alternative<raft::ForwardReply>(body));
 }
 
 }  // namespace
@@ -89,15 +101,17 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
     return nullptr;
   }
 
-  void deliver(const std::vector<Bytes>& frames, std::size_t frames_bytes, bool expects_reply) {
+  // The call may wait for replies if at most `waiting_bytes` are then in flight. Returns whether it
+  // may.
+  bool deliver(const std::vector<Bytes>& frames, std::size_t frames_bytes,
+               std::size_t waiting_bytes) {
     auto request = peer_.deliverRequest(size_with(frames));
     write_frames(request.initFrames(static_cast<unsigned>(frames.size())), frames);
     ++call_count_;
     bytes_in_flight_ += frames_bytes;
     // A call that waits may never return, so such calls take at most half of the room.
-    const PeerTransportOptions& options = link_.context_.options;
-    const bool may_wait = expects_reply && call_count_ <= options.calls_in_flight / 2 &&
-                          bytes_in_flight_ <= options.queue_bytes / 4 && reception() != nullptr;
+    const bool may_wait = call_count_ <= link_.context_.options.calls_in_flight / 2 &&
+                          bytes_in_flight_ <= waiting_bytes && reception() != nullptr;
     request.setMayWait(may_wait);
     const Instant sent = steady_instant();
     if (!may_wait) unanswered_.push_back(sent);
@@ -107,6 +121,7 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
       if (!may_wait) unanswered_.pop_front();
       returned(results, sent);
     }));
+    return may_wait;
   }
 
   void ask_for_report(const PeerQuestion& question) {
@@ -323,11 +338,12 @@ void PeerLink::end_if_revoked(const TlsContext& tls) {
 }
 
 // Sends a reply in the answer to one of the peer's calls, if possible. Some replies still get calls
-// of their own, which measure the round trip and show when this connection is broken.
+// of their own, which measure the round trip and show when this connection is broken. That is more
+// urgent while other messages leave in calls that may wait, since nothing misses their answers.
 bool PeerLink::return_reply(const Bytes& frame) {
-  constexpr std::uint64_t kOwnCallMs = 100;
-  if (connection_ == nullptr || !sent_something_ || !queue_.empty()) return false;
-  if (uv_now(context_.port.loop()) - called_at_ms_ >= kOwnCallMs) return false;
+  const std::uint64_t own_call_ms = last_call_waits_ ? 100 : 1000;
+  if (connection_ == nullptr || !sent_something_) return false;
+  if (uv_now(context_.port.loop()) - called_at_ms_ >= own_call_ms) return false;
   // Forwarded requests cannot take that way, so replies must not hide that they are held up.
   constexpr Duration kHeldUp = 500ms;
   const auto oldest = connection_->unanswered_since();
@@ -338,23 +354,28 @@ bool PeerLink::return_reply(const Bytes& frame) {
 
 // Messages on one connection share their calls, so the second is used only where it helps.
 bool PeerLink::should_overtake(const raft::MessageBody& body, std::size_t frame_bytes) const {
-  constexpr std::size_t kBusyBytes = 128 << 10;
   if (!connected() || !for_heartbeats_ || !for_heartbeats_->connected()) return false;
   const bool busy = queued_bytes_ + connection_->bytes_in_flight() > kBusyBytes;
   return raft::is_heartbeat_or_ping(body) || (busy && raft::may_overtake(body, frame_bytes));
+}
+
+// Returns up to how many bytes in flight a call with this message may wait for the reply. The next
+// heartbeat ends the wait of a leader's call. A follower's last call may wait for ever, and must
+// not make the connection look busy.
+std::size_t PeerLink::may_wait_below(const raft::MessageBody& body) const {
+  const std::size_t most = context_.options.queue_bytes / 4;
+  if (std::holds_alternative<raft::AppendEntries>(body)) return most;
+  const bool asks = std::holds_alternative<raft::ReadIndexRequest>(body) ||
+                    std::holds_alternative<raft::ForwardRequest>(body);
+  return asks ? std::min(kBusyBytes / 2, most) : 0;
 }
 
 void PeerLink::send(Bytes frame, const raft::MessageBody& body) {
   if (connection_ != nullptr && !connection_->knows_level()) return;
   if (raft::is_heartbeat_or_ping(body) && !connected()) return;
   if (should_overtake(body, frame.size())) return for_heartbeats_->send(std::move(frame), body);
-  const bool replies = std::holds_alternative<raft::AppendAccepted>(body) ||
-                       std::holds_alternative<raft::AppendRejected>(body);
-  if (replies && first_ == nullptr && return_reply(frame)) {
-    traffic_.sent_bytes += frame.size();
-    return;
-  }
-  expects_reply_ |= std::holds_alternative<raft::AppendEntries>(body);
+  needs_call_ |= first_ != nullptr || !is_reply(body, frame.size());
+  if (first_ == nullptr) waiting_bytes_ = std::max(waiting_bytes_, may_wait_below(body));
   const std::size_t in_flight_bytes = connection_ ? connection_->bytes_in_flight() : 0;
   queued_bytes_ += frame.size();
   queue_.push_back(std::move(frame));
@@ -374,15 +395,22 @@ void PeerLink::ask_for_record(const RecordQuestion& question) {
   connection_->ask_for_record(question);
 }
 
+// Replies go with a call if there is one anyway.
 void PeerLink::flush() {
+  while (!needs_call_ && !queue_.empty() && return_reply(queue_.front())) {
+    traffic_.sent_bytes += queue_.front().size();
+    queued_bytes_ -= queue_.front().size();
+    queue_.pop_front();
+  }
   while (connection_ != nullptr && connection_->has_room() && !queue_.empty()) {
     std::size_t batch_bytes = 0;
     const std::vector<Bytes> batch = next_batch(batch_bytes);
-    connection_->deliver(batch, batch_bytes, std::exchange(expects_reply_, false));
+    last_call_waits_ = connection_->deliver(batch, batch_bytes, std::exchange(waiting_bytes_, 0));
+    if (!last_call_waits_) called_at_ms_ = uv_now(context_.port.loop());
     traffic_.sent_bytes += batch_bytes;
-    called_at_ms_ = uv_now(context_.port.loop());
     sent_something_ = true;
   }
+  if (queue_.empty()) needs_call_ = false;
 }
 
 // Takes the waiting messages that fit into one call.

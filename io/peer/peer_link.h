@@ -62,6 +62,7 @@ class PeerLink final : private Flushable {
   void taken_in(Duration round_trip);
   Duration next_backoff();
   bool return_reply(const Bytes& frame);
+  std::size_t may_wait_below(const raft::MessageBody& body) const;
   bool should_overtake(const raft::MessageBody& body, std::size_t frame_bytes) const;
   void flush() override;
   std::vector<Bytes> next_batch(std::size_t& batch_bytes);
@@ -75,8 +76,10 @@ class PeerLink final : private Flushable {
 
   std::deque<Bytes> queue_;
   std::size_t queued_bytes_ = 0;
-  bool expects_reply_ = false;        // an AppendEntries was queued since the last call
-  std::uint64_t called_at_ms_ = 0;    // by the loop's clock
+  bool needs_call_ = false;  // the queue may have a message that is no reply
+  bool last_call_waits_ = false;
+  std::size_t waiting_bytes_ = 0;     // the highest may_wait_below() since the last call
+  std::uint64_t called_at_ms_ = 0;    // of the last call that could not wait, by the loop's clock
   Connection* connection_ = nullptr;  // null while there is no connection
   bool was_connected_ = false;        // in the current attempt
   bool sent_something_ = false;       // over the current connection

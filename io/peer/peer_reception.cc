@@ -56,10 +56,8 @@ class PeerReception::Peer final : public CancellableServer<proto::Peer> {
     PeerReception& reception = owner_->get();
     try {
       const auto call = context.getParams();
-      const bool waits = call.getMayWait() && reception.waiting_calls_.size() <
-                                                  reception.context_.options.calls_in_flight;
       reception.take_in(call.getFrames());
-      if (waits) return await_replies(reception, context);
+      if (call.getMayWait()) return await_replies(reception, context);
     } catch (const kj::Exception& exception) {
       reception.cut_off("a malformed call: " + wire::describe_exception(exception));
     }
@@ -99,6 +97,11 @@ class PeerReception::Peer final : public CancellableServer<proto::Peer> {
   kj::Promise<void> await_replies(PeerReception& reception, DeliverContext context) {
     context.releaseParams();
     auto pair = kj::newPromiseAndFulfiller<void>();
+    // While all replies go with other calls, these would use up the room for waiting calls.
+    constexpr std::size_t kMostWaiting = 16;
+    if (reception.waiting_calls_.size() == kMostWaiting) {
+      for (auto& call : std::exchange(reception.waiting_calls_, {})) call->fulfill();
+    }
     reception.waiting_calls_.push_back(kj::mv(pair.fulfiller));
     return pair.promise.then(
         [context, owner = kj::addRef(*owner_), began_ns = uv_hrtime()]() mutable {
@@ -250,7 +253,7 @@ PeerReception::~PeerReception() noexcept(false) {
 }
 
 kj::Promise<void> PeerReception::until_ended() {
-  auto broken = network_.onDisconnect().then([this] {
+  auto broken = network_.when_disconnected().then([this] {
     if (!stream_->tls_problem().empty()) return cut_off(stream_->tls_problem());
     if (!stream_->ended_by_peer())
       cut_off(

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <capnp/rpc-twoparty.h>
 #include <capnp/rpc.h>
 #include <kj/async.h>
 #include <kj/refcount.h>
@@ -12,6 +11,7 @@
 
 #include "io/peer/kj_stream.h"
 #include "io/peer/peer_context.h"
+#include "io/peer/rpc_network.h"
 #include "proto/peer.capnp.h"
 
 namespace anchor::io {
@@ -82,7 +82,7 @@ class PeerReception {
   kj::Own<KjStream> stream_;
   const std::string address_;
   kj::Own<Owner> owner_;
-  capnp::TwoPartyVatNetwork network_;
+  RpcNetwork network_;
   capnp::RpcSystem<capnp::rpc::twoparty::VatId> system_;
 
   std::optional<PeerHello> sender_;

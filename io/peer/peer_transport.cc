@@ -77,6 +77,12 @@ PeerTransport::PeerTransport(KjEventPort& port, const PeerTransportOptions& opti
     const auto link = links_.find(hello.peer.id);
     if (link != links_.end()) link->second->peer_has_connected(hello.boot);
   };
+  context_.refused = [this](const std::string& address) {
+    const auto link = std::ranges::find_if(
+        links_, [&](const auto& each) { return each.second->address() == address; });
+    if (link != links_.end() && !link->second->connected() && !context_.closing)
+      context_.handler.on_connection_refused(link->first);
+  };
 }
 
 PeerTransport::~PeerTransport() noexcept {

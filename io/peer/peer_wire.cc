@@ -15,16 +15,19 @@ namespace {
 // Maximum size of what RPC adds to a call or an answer.
 constexpr std::size_t kEnvelopeBytes = 64 << 10;
 constexpr int kNestingLimit = 16;
+// A frame of this size is not copied into its message, but becomes a segment of it.
+constexpr std::size_t kLargeFrameBytes = 64 << 10;
 
 kj::Promise<kj::Own<KjStream>> dial_named(PeerContext& context, const std::string& address,
                                           const std::function<void()>& tls_answered) {
-  auto to_resolved = [&context, address](const std::vector<sockaddr_storage>& resolved) {
-    return dial_tcp(context.port, context.open_handles, address, resolved);
+  const auto refused = [&context, address] { context.refused(address); };
+  auto to_resolved = [&context, address, refused](const std::vector<sockaddr_storage>& resolved) {
+    return dial_tcp(context.port, context.open_handles, address, resolved, refused);
   };
   const auto urls = context.schemes ? context.schemes->urls_of(address) : std::vector<Url>();
   auto connected =
       urls.empty() ? resolve_later(context.port, context.names, address).then(kj::mv(to_resolved))
-                   : dial_urls(context.port, context.names, context.open_handles, urls);
+                   : dial_urls(context.port, context.names, context.open_handles, urls, refused);
   return connected.then([tls_answered](kj::Own<KjStream>&& stream) {
     stream->on_tls_answer(tls_answered);
     return kj::mv(stream);
@@ -95,12 +98,21 @@ capnp::ReaderOptions rpc_limits(const PeerTransportOptions& options) {
 }
 
 void write_frames(capnp::List<capnp::Data>::Builder list, const std::vector<Bytes>& frames) {
-  for (unsigned i = 0; i < list.size(); ++i) list.set(i, wire::as_data(frames[i].view()));
+  for (unsigned i = 0; i < list.size(); ++i) {
+    const capnp::Data::Reader frame = wire::as_data(frames[i].view());
+    if (frame.size() < kLargeFrameBytes) {
+      list.set(i, frame);
+    } else {
+      list.adopt(i, capnp::Orphanage::getForMessageContaining(list).referenceExternalData(frame));
+    }
+  }
 }
 
 capnp::MessageSize size_with(const std::vector<Bytes>& frames) {
   capnp::MessageSize size{16, 0};
-  for (const Bytes& frame : frames) size.wordCount += frame.size() / sizeof(capnp::word) + 2;
+  for (const Bytes& frame : frames)
+    size.wordCount +=
+        (frame.size() < kLargeFrameBytes ? frame.size() / sizeof(capnp::word) : 0) + 4;
   return size;
 }
 

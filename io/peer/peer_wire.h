@@ -1,11 +1,11 @@
 #pragma once
 
-#include <capnp/rpc-twoparty.h>
 #include <capnp/rpc.h>
 
 #include "core/raft/upkeep/member_records.h"
 #include "io/peer/kj_stream.h"
 #include "io/peer/peer_context.h"
+#include "io/peer/rpc_network.h"
 #include "proto/peer.capnp.h"
 
 namespace anchor::io {
@@ -14,12 +14,12 @@ namespace anchor::io {
 // bootstrap protocol.
 inline constexpr std::size_t kBytesBeforeHandshake = 64 << 10;
 
-// Returns the limits of an RPC message, in both directions: KJ sends only what it would accept.
+// Returns the limits of an RPC message, in both directions.
 capnp::ReaderOptions rpc_limits(const PeerTransportOptions& options);
 
-// Requires: the list has room for all frames.
+// Requires: the list has room for all frames, and large ones live until the message is sent.
 void write_frames(capnp::List<capnp::Data>::Builder list, const std::vector<Bytes>& frames);
-// Returns the size of a call or an answer with these frames, so that it fits into one segment.
+// Returns the size of a call or an answer with these frames, for its first segment.
 capnp::MessageSize size_with(const std::vector<Bytes>& frames);
 
 void write_hello(const PeerMembership& membership, proto::Hello::Builder hello);
@@ -70,11 +70,11 @@ class GateConnection : public kj::Refcounted {
   void handshake_done();
   // Call before a call without a handshake whose answer may exceed kBytesBeforeHandshake.
   void expect_large_answer() { stream_->lift_input_limit(); }
-  kj::Promise<void> when_disconnected() { return network_.onDisconnect(); }
+  kj::Promise<void> when_disconnected() { return network_.when_disconnected(); }
 
  private:
   kj::Own<KjStream> stream_;
-  capnp::TwoPartyVatNetwork network_;
+  RpcNetwork network_;
   capnp::RpcSystem<capnp::rpc::twoparty::VatId> system_;
 };
 

@@ -28,12 +28,13 @@ class Dialer {
  public:
   Dialer(kj::PromiseFulfiller<kj::Own<KjStream>>& fulfiller, KjEventPort& port,
          HandleCount& open_handles, const std::string& address,
-         const std::vector<sockaddr_storage>& targets)
+         const std::vector<sockaddr_storage>& targets, std::function<void()> refused)
       : fulfiller_(fulfiller),
         port_(port),
         open_handles_(open_handles),
         address_(address),
-        targets_(targets) {
+        targets_(targets),
+        refused_(std::move(refused)) {
     connect();
   }
   ~Dialer() { cancel_attempts(); }
@@ -78,6 +79,7 @@ class Dialer {
 
   void attempt_ended(std::size_t attempt, int status) {
     UvSocketPointer socket = std::move(attempts_.extract(attempt).mapped());
+    if (status == UV_ECONNREFUSED && ++refusal_count_ == targets_.size() && refused_) refused_();
     if (status != 0) return try_next(status);
     cancel_attempts();
     fulfiller_.fulfill(kj::heap<KjStream>(port_, std::move(socket)));
@@ -96,18 +98,22 @@ class Dialer {
   HandleCount& open_handles_;
   const std::string address_;
   std::vector<sockaddr_storage> targets_;
+  const std::function<void()> refused_;
   std::size_t next_ = 0;
+  std::size_t refusal_count_ = 0;
   std::map<std::size_t, UvSocketPointer> attempts_;  // by position in targets_
   kj::Promise<void> later_attempts_ = nullptr;
 };
 
 kj::Promise<kj::Own<KjStream>> dial_url(KjEventPort& port, NameCache& names,
-                                        HandleCount& open_handles, const Url& url) {
+                                        HandleCount& open_handles, const Url& url,
+                                        const std::function<void()>& refused) {
   if (url.socket_path.empty()) {
     const std::string address = dialled_address_of({url});
     return resolve_later(port, names, address)
-        .then([&port, &open_handles, address](const std::vector<sockaddr_storage>& resolved) {
-          return dial_tcp(port, open_handles, address, resolved);
+        .then([&port, &open_handles, address,
+               refused](const std::vector<sockaddr_storage>& resolved) {
+          return dial_tcp(port, open_handles, address, resolved, refused);
         });
   }
   const Result<int> connected = connect_to_path(url.socket_path);
@@ -143,18 +149,21 @@ kj::Promise<std::vector<sockaddr_storage>> resolve_later(KjEventPort& port, Name
 
 kj::Promise<kj::Own<KjStream>> dial_tcp(KjEventPort& port, HandleCount& open_handles,
                                         const std::string& address,
-                                        const std::vector<sockaddr_storage>& resolved) {
-  return kj::newAdaptedPromise<kj::Own<KjStream>, Dialer>(port, open_handles, address, resolved);
+                                        const std::vector<sockaddr_storage>& resolved,
+                                        const std::function<void()>& refused) {
+  return kj::newAdaptedPromise<kj::Own<KjStream>, Dialer>(port, open_handles, address, resolved,
+                                                          refused);
 }
 
 kj::Promise<kj::Own<KjStream>> dial_urls(KjEventPort& port, NameCache& names,
-                                         HandleCount& open_handles, const std::vector<Url>& urls) {
+                                         HandleCount& open_handles, const std::vector<Url>& urls,
+                                         const std::function<void()>& refused) {
   using Dialled = kj::Promise<kj::Own<KjStream>>;
-  if (urls.size() == 1) return dial_url(port, names, open_handles, urls.front());
+  if (urls.size() == 1) return dial_url(port, names, open_handles, urls.front(), refused);
   // The others begin when the first has failed, or is slow.
   auto failure = kj::newPromiseAndFulfiller<void>();
   auto first_error = failure.promise.fork();
-  Dialled first = dial_url(port, names, open_handles, urls.front())
+  Dialled first = dial_url(port, names, open_handles, urls.front(), refused)
                       .catch_([failed = kj::mv(failure.fulfiller)](kj::Exception&& error) mutable {
                         failed->reject(kj::mv(error));
                         return Dialled(kj::NEVER_DONE);

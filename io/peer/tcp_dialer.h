@@ -2,6 +2,7 @@
 
 #include <kj/async.h>
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -20,14 +21,18 @@ kj::Promise<std::vector<sockaddr_storage>> resolve_later(KjEventPort& port, Name
 
 // Connects to the first of the `resolved` addresses that answers. The promise is rejected if none
 // does, with an error that names `address`. Dropping the promise frees the socket immediately.
-// There is no time limit. `open_handles` counts the handles that the loop holds.
+// There is no time limit. `open_handles` counts the handles that the loop holds. `refused` is
+// called if the hosts of all addresses have refused the connection.
 kj::Promise<kj::Own<KjStream>> dial_tcp(KjEventPort& port, HandleCount& open_handles,
                                         const std::string& address,
-                                        const std::vector<sockaddr_storage>& resolved);
+                                        const std::vector<sockaddr_storage>& resolved,
+                                        const std::function<void()>& refused = {});
 
 // Connects to the first of a server's URLs that answers. If none does, the promise is rejected with
-// the error of the first. Requires: there is a URL, and all but `urls` outlive the promise.
+// the error of the first, which `refused` is about too. Requires: there is a URL, and the first
+// three arguments outlive the promise.
 kj::Promise<kj::Own<KjStream>> dial_urls(KjEventPort& port, NameCache& names,
-                                         HandleCount& open_handles, const std::vector<Url>& urls);
+                                         HandleCount& open_handles, const std::vector<Url>& urls,
+                                         const std::function<void()>& refused = {});
 
 }  // namespace anchor::io

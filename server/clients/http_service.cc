@@ -235,6 +235,7 @@ void HttpService::turn(Instant now) {
     member_->snapshots.turn();
     member_->pump.turn();
     etcd_->follow_pump();
+    node_->set_watched(member_->pump.size() > 0);
     // A state that may be wrong is not shown to clients, and a removed server gets no changes.
     node_->serves() && !node_->removed() ? member_->watches.send_changes() : member_->watches.end();
   }

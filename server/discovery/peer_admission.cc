@@ -116,6 +116,10 @@ void PeerAdmission::on_connect_failed(const raft::ServerId& peer, const Error& e
   peer_failures_.failed(peer.name(), error, now());
 }
 
+void PeerAdmission::on_connection_refused(const raft::ServerId& peer) {
+  if (node_ != nullptr) node_->take(PeerRefused{peer});
+}
+
 void PeerAdmission::on_timed_out(const raft::ServerId& peer) {
   if (node_ != nullptr) node_->take(PeerTimedOut{peer});
 }

@@ -68,6 +68,7 @@ class PeerAdmission final : public io::PeerTransportHandler {
   void on_accept_failed(const Error& error) override { connections_.accept_failed(error); }
   void on_connect_failed(const raft::ServerId& peer, const Error& error) override;
   void on_peer_unreachable(const raft::ServerId& peer) override;
+  void on_connection_refused(const raft::ServerId& peer) override;
   void on_timed_out(const raft::ServerId& peer) override;
   std::optional<io::PeerRefusal> refuse(const io::PeerHello& hello,
                                         const raft::ServerId& receiver) override;

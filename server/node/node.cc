@@ -148,6 +148,7 @@ void Node::step(Instant now) {
   requests_.begin_step();
   follow_memory();
   if (const auto wall = clock_.input_for(now)) inputs_.emplace(inputs_.begin(), *wall);
+  if (is_watched_ != replica_.is_watched()) inputs_.emplace(inputs_.begin(), Watched{is_watched_});
   stepping_.swap(inputs_);
   const bool had_leader = raft().leader().has_value();
   Output output = replica_.step(now, stepping_);

@@ -81,6 +81,8 @@ class Node {
   // --- Inputs, collected until the next turn ---
   void take(Input&& input) { inputs_.push_back(std::move(input)); }
   void take_message(raft::Message&& message);
+  // Sets whether any client watches keys. The replica learns that with its next step.
+  void set_watched(bool by_any) { is_watched_ = by_any; }
   // Takes the report of `peer` that this server was removed from the cluster.
   void take_removal(const io::PeerHello& peer, raft::Index configuration_index);
   // Call when a successor of this cluster is found. Returns whether this member stops taking part.
@@ -187,6 +189,7 @@ class Node {
 
   io::Timer deadline_timer_;
   io::Timer tick_timer_;
+  bool is_watched_ = false;
   bool due_ = true;
   bool closing_ = false;
 };

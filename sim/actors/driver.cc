@@ -8,6 +8,7 @@ namespace anchor::sim {
 Driver::Driver(const Setup& setup) : world_(setup) {
   world_.add_witness(*this);
   // The last witness is told first.
+  world_.add_witness(confirmation_checks_);
   world_.add_witness(expiry_checks_);
   world_.add_witness(service_checks_);
   world_.add_witness(disturbances_);

@@ -7,6 +7,7 @@
 
 #include "sim/checks/all_checks.h"
 #include "sim/checks/blockage_checks.h"
+#include "sim/checks/confirmation_checks.h"
 #include "sim/checks/disturbances.h"
 #include "sim/checks/expiry_checks.h"
 #include "sim/checks/force_checks.h"
@@ -88,6 +89,7 @@ class Driver final : private Witness {
   ForceChecks force_checks_{checks_.checker()};
   NeighbourChecks neighbour_checks_;
   RenewalChecks renewal_checks_{world_, checks_.checker().leases()};
+  ConfirmationChecks confirmation_checks_{world_};
   WorkChecks work_checks_{world_.setup()};
   TimerChecks timer_checks_;
   SnapshotChecks snapshot_checks_;

@@ -145,6 +145,11 @@ void FaultInjector::partition() {
   const Server server = any_node();
   heal();
   driver_.perform(any_cut(server));
+  // A firewall that rejects packets makes a living server look dead.
+  if (mix_.refusals && choices_.below(2, Stream::kRefusals) == 0) {
+    for (std::size_t other = 0; other < driver_.size(); ++other)
+      driver_.perform(Reset{server, {other}});
+  }
   driver_.after(up_to(faults_.partitions.longest), heal);
   if (faults_.crowd != 0) send_crowd(server, faults_.crowd);
 }

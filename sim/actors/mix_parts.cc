@@ -41,6 +41,7 @@ Mix draw_cluster(Choices& choices) {
   if (coin(choices)) mix.waiting_bytes = limit(128 << 20, 50'000, 200'000, choices);
   mix.digest_interval = one_of({500ms, 2000ms, 10'000ms}, choices);
   if (choices.below(4, Stream::kConditions) != 0) mix.raft.ping_interval = 1s;
+  mix.refusals = choices.below(3, Stream::kRefusals) != 0;
   if (choices.below(5, Stream::kAccess) < 2) add_access_control(mix, choices);
   if (choices.below(6, Stream::kEtcd) == 0) add_upgrade(mix, choices);
   return mix;

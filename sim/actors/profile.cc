@@ -178,6 +178,7 @@ Mix draw_greedy(Choices& choices) {
 Mix draw_steady(Choices& choices) {
   Mix mix;
   mix.steady = true;
+  mix.refusals = choices.below(3, Stream::kRefusals) != 0;
   mix.raft.ping_interval = 1s;
   mix.nodes = one_of({3, 3, 3, 5}, choices);
   mix.training_bytes = kNoTraining;

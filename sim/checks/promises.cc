@@ -133,6 +133,10 @@ constexpr auto kPromises = std::to_array<Promise>({
      "A second process with a copy of a running member's data does not disturb the cluster.", ""},
     {"linearizability", "A client got a wrong or outdated answer",
      "Each operation takes effect at one instant between its call and its answer.", "6.3"},
+    {"confirmed-by-quorum", "A server answered without knowing that its leader still led",
+     "A linearizable read or a renewal is answered only when a leader has heard a quorum, in "
+     "messages that were sent after the request began.",
+     "6.4"},
     {"no-order-explains", "Clients got answers that contradict each other",
      "Some order of the operations explains every answer that clients got.", "6.3", kAfterwards},
     {"answers-the-request answered-once",
@@ -290,11 +294,19 @@ constexpr auto kPromises = std::to_array<Promise>({
     {"change-told-as-it-is", "An operator was told that a change was done, but it was not",
      "A change of the members or of the leader is answered only when it has taken effect.", "4.3"},
     {"campaigns-in-time", "A server gave up on its leader too early or too late",
-     "A follower campaigns after one to two election timeouts without its leader, and each failed "
-     "election doubles the timeout.",
+     "A follower campaigns after one to two election timeouts without its leader, or sooner if the "
+     "leader's process seems to have ended. Each failed election doubles the timeout.",
      "3.4"},
+    {"keeps-to-its-leader", "A server helped to depose a leader that it still heard",
+     "A follower supports no other candidate for an election timeout after it has heard its "
+     "leader, or for two heartbeat intervals if the leader's process seems to have ended.",
+     "4.2.3"},
+    {"commits-are-told", "A follower learned of a commit late, or more than once",
+     "When all entries are committed, a leader immediately tells the followers whose clients wait "
+     "for changes, and tells each follower only once.",
+     ""},
     {"heartbeats-in-time", "A leader left out a heartbeat",
-     "A leader sends each follower a message in every heartbeat interval.", "3.4"},
+     "A leader sends each follower a new round in every heartbeat interval.", "3.4"},
     {"steps-down-in-time", "A leader stepped down too early or too late",
      "A leader steps down when it has heard no quorum for an election timeout.", "6.2"},
     {"undisturbed-is-served", "A request failed without a reason",

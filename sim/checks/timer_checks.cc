@@ -17,6 +17,7 @@ constexpr Duration kPromisedTimeout = 5s;
 constexpr Duration kWhileVoterIsDown = 200ms;
 constexpr Duration kLongestVoteWait = 20s;
 constexpr std::uint64_t kPromisedDoublings = 3;
+constexpr int kMissedHeartbeats = 2;
 
 Duration bounded(const raft::State& state, Duration timeout) {
   return std::max(state.options.election_timeout, std::min(timeout, kPromisedTimeout));
@@ -59,6 +60,8 @@ void TimerChecks::stepped(const Node& node, const std::vector<Input>& inputs,
   check_timely(
       raft.state().timeout == bounded(raft.state(), raft.state().timeout), "campaigns-in-time",
       [&] { return node.id.name() + " has a timeout of " + duration_text(raft.state().timeout); });
+  follow_connections(node, inputs);
+  check_votes(node, inputs, output);
   hear_leader(node, inputs, output);
   check_campaign(node, output);
   check_candidate(node, inputs, output);
@@ -70,12 +73,62 @@ void TimerChecks::stepped(const Node& node, const std::vector<Input>& inputs,
   hear_followers(node, inputs, *leading);
   if (has_event<raft::ConfigurationAppended>(output)) leading->members_changed = raft.state().now;
   check_snapshot_rate(node, output, *leading);
-  if (raft.is_leader()) return check_heartbeats(node, output, *leading);
+  if (raft.is_leader()) {
+    note_appends(node, output, *leading);
+    return check_heartbeats(node, *leading);
+  }
   check_stepping_down(node, *leading);
   leading.reset();
 }
 
 // --- Followers ----------------------------------------------------------------------------------
+
+void TimerChecks::follow_connections(const Node& node, const std::vector<Input>& inputs) {
+  Timers& timers = timers_[node.number];
+  for (const Input& input : inputs) {
+    if (const auto* opened = std::get_if<PeerConnected>(&input)) {
+      timers.connected[opened->start.peer] = opened->start;
+    } else if (const auto* ended = std::get_if<PeerDisconnected>(&input)) {
+      std::erase_if(timers.connected,
+                    [&](const auto& each) { return each.second == ended->start; });
+    } else if (const auto* refused = std::get_if<PeerRefused>(&input)) {
+      const auto& leader = node.replica->raft().state().promise.leader;
+      if (leader && leader->id == refused->peer && !timers.connected.contains(*leader))
+        timers.refused = node.replica->raft().state().now;
+    }
+  }
+}
+
+Duration TimerChecks::loyalty_of(const Node& node) const {
+  const raft::Options& options = node.replica->raft().state().options;
+  const Timers& timers = timers_[node.number];
+  return timers.refused >= timers.following->heard ? kMissedHeartbeats * options.heartbeat_interval
+                                                   : options.election_timeout;
+}
+
+void TimerChecks::check_votes(const Node& node, const std::vector<Input>& inputs,
+                              const Output& output) const {
+  const raft::State& state = node.replica->raft().state();
+  const std::optional<Following>& following = timers_[node.number].following;
+  if (!following || state.now - following->heard >= loyalty_of(node)) return;
+  // After such an input, the voter may have had another leader when it voted.
+  const auto may_replace_leader = [](const Input& input) {
+    const auto* received = std::get_if<PeerMessage>(&input);
+    if (received == nullptr) return false;
+    const auto* request = std::get_if<raft::RequestVote>(&received->message.body);
+    return request != nullptr ? request->transfer : timeout_in(received->message, {}).has_value();
+  };
+  if (std::ranges::any_of(inputs, may_replace_leader)) return;
+  for_each_message(output, [&](const raft::Message& message) {
+    const auto* vote = std::get_if<raft::VoteReply>(&message.body);
+    check_timely(vote == nullptr || !vote->granted || state.promise.leader == message.to,
+                 "keeps-to-its-leader", [&] {
+                   return node.id.name() + " supports " + message.to.id.name() + " only " +
+                          duration_text(state.now - following->heard) +
+                          " after it heard its leader";
+                 });
+  });
+}
 
 void TimerChecks::hear_leader(const Node& node, const std::vector<Input>& inputs,
                               const Output& output) {
@@ -122,7 +175,7 @@ void TimerChecks::check_campaign(const Node& node, const Output& output) const {
                           (campaign != nullptr && campaign->pre_vote);
     if (!gives_up || !following) continue;
     const Duration silence = state.now - following->heard;
-    check_timely(silence >= state.options.election_timeout, "campaigns-in-time", [&] {
+    check_timely(silence >= loyalty_of(node), "campaigns-in-time", [&] {
       return node.id.name() + " gives up on its leader after only " + duration_text(silence);
     });
   }
@@ -172,6 +225,10 @@ void TimerChecks::hear_followers(const Node& node, const std::vector<Input>& inp
       continue;
     answers.boot = message.from_boot;
     answers.counted = state.now;
+    const auto* accepted = std::get_if<raft::AppendAccepted>(&message.body);
+    if (const auto sent = leading.sent.find(message.from);
+        accepted != nullptr && sent != leading.sent.end())
+      sent->second.awaits_commits = accepted->awaits_commits;
   }
 }
 
@@ -188,23 +245,41 @@ void TimerChecks::check_snapshot_rate(const Node& node, const Output& output, Le
   }
 }
 
-void TimerChecks::check_heartbeats(const Node& node, const Output& output, Leading& leading) {
+void TimerChecks::note_appends(const Node& node, const Output& output, Leading& leading) {
+  const raft::State& state = node.replica->raft().state();
+  std::erase_if(leading.sent,
+                [&](const auto& each) { return !state.configuration().has(each.first); });
+  for (const auto& [id, progress] : node.replica->raft().leading()->followers)
+    leading.sent.try_emplace(progress.peer, Sent{.round_at = state.now});
+  for_each_message(output, [&](const raft::Message& message) {
+    const auto* append = std::get_if<raft::AppendEntries>(&message.body);
+    if (append == nullptr) return;
+    Sent& sent = leading.sent.at(message.to);
+    const bool has_new_round = std::exchange(sent.round, append->round) < append->round;
+    const bool has_new_commit =
+        std::exchange(sent.commit_index, append->commit_index) < append->commit_index;
+    if (has_new_round) sent.round_at = state.now;
+    check_timely(has_new_round || has_new_commit || !append->entries.empty(), "commits-are-told",
+                 [&] { return node.id.name() + " repeats a notice to " + message.to.id.name(); });
+  });
+}
+
+void TimerChecks::check_heartbeats(const Node& node, Leading& leading) {
   const raft::State& state = node.replica->raft().state();
   const raft::Leader& leader = *node.replica->raft().leading();
-  const Duration interval = state.options.heartbeat_interval;
-  const auto too_late = [&] { return node.id.name() + " leaves a heartbeat out"; };
-  if (std::exchange(leading.round, leader.round) == leader.round)
-    return check_timely(state.now < leading.round_began + interval, "heartbeats-in-time", too_late);
-  leading.round_began = state.now;
-  check_timely(wakes_by(node, state.now + interval), "heartbeats-in-time", too_late);
-  Servers told;
-  for_each_message(output, [&](const raft::Message& message) {
-    if (std::holds_alternative<raft::AppendEntries>(message.body))
-      told.add(number_of(message.to.id));
-  });
-  for (const auto& [id, progress] : leader.followers)
-    check_timely(told.has(number_of(id)), "heartbeats-in-time", too_late);
-  check_quorum_is_heard(node, leading);
+  const Instant next_step = node.replica->deadline().value_or(Instant::max());
+  const bool is_quiet = state.commit_index == state.log.last().index;
+  for (const auto& [id, progress] : leader.followers) {
+    const Sent& sent = leading.sent.at(progress.peer);
+    const Instant due = sent.round_at + state.options.heartbeat_interval;
+    check_timely(state.now < due && next_step <= due, "heartbeats-in-time",
+                 [&] { return node.id.name() + " leaves a heartbeat to " + id.name() + " out"; });
+    const bool awaits = is_quiet && sent.awaits_commits && progress.replicating();
+    check_timely(!awaits || sent.commit_index == state.commit_index, "commits-are-told",
+                 [&] { return node.id.name() + " lets " + id.name() + " wait for a commit"; });
+  }
+  if (std::exchange(leading.round, leader.round) != leader.round)
+    check_quorum_is_heard(node, leading);
 }
 
 void TimerChecks::check_quorum_is_heard(const Node& node, const Leading& leading) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -8,9 +9,9 @@
 
 namespace anchor::sim {
 
-// Checks Raft's timers: when a server campaigns, sends heartbeats and snapshots, and steps down.
-// All times are by the server's own clock, and a server is only asked to set its timer right. So
-// these checks hold with every fault.
+// Checks Raft's timers: when a server campaigns, votes, sends heartbeats, commit notices and
+// snapshots, and steps down. All times are by the server's own clock, and a server is only asked to
+// set its timer right. So these checks hold with every fault.
 class TimerChecks final : public Witness {
  public:
   void booted(const Node& node, const codec::StableState& stored) override;
@@ -28,14 +29,21 @@ class TimerChecks final : public Witness {
     std::optional<Instant> counted{};
     Instant seen{};
   };
+  // What a leader has sent to a follower.
+  struct Sent {
+    Instant round_at{};
+    raft::Round round{};
+    raft::Index commit_index{};
+    bool awaits_commits = false;  // as the follower has said last
+  };
   struct Leading {
     raft::Term term;
     raft::Round round{};
-    Instant round_began{};
     Instant members_changed{};
     // When the parts of snapshots that were sent so far have used up their time.
     Instant snapshots_paid{};
     std::array<Answers, kMostServers + 1> followers{};
+    std::map<raft::Peer, Sent> sent{};
   };
   struct Elections {
     // The last term whose leader the server has known, or that of its start.
@@ -49,14 +57,23 @@ class TimerChecks final : public Witness {
     Elections elections{};
     std::optional<Following> following{};
     std::optional<Leading> leading{};
+    // The processes whose connections are open, and when another one's host has last refused one.
+    std::map<raft::Peer, raft::ServerStart> connected{};
+    std::optional<Instant> refused{};
   };
 
+  void follow_connections(const Node& node, const std::vector<Input>& inputs);
+  // Returns how long the node must keep to the leader that it has heard last. Requires: there is
+  // one.
+  Duration loyalty_of(const Node& node) const;
+  void check_votes(const Node& node, const std::vector<Input>& inputs, const Output& output) const;
   void hear_leader(const Node& node, const std::vector<Input>& inputs, const Output& output);
   void check_campaign(const Node& node, const Output& output) const;
   void check_candidate(const Node& node, const std::vector<Input>& inputs, const Output& output);
   static void check_snapshot_rate(const Node& node, const Output& output, Leading& leading);
   static void hear_followers(const Node& node, const std::vector<Input>& inputs, Leading& leading);
-  static void check_heartbeats(const Node& node, const Output& output, Leading& leading);
+  static void note_appends(const Node& node, const Output& output, Leading& leading);
+  static void check_heartbeats(const Node& node, Leading& leading);
   static void check_quorum_is_heard(const Node& node, const Leading& leading);
   static void check_stepping_down(const Node& node, const Leading& leading);
 

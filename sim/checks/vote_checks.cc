@@ -65,8 +65,12 @@ void check_refusals(const Node& voter, std::span<const Input> inputs, const Outp
     const auto* reply = std::get_if<raft::VoteReply>(&message.body);
     if (reply == nullptr || reply->granted) return;
     // The voter may have had a reason earlier in the step.
-    const bool had_reason =
-        has_event<raft::LostLeadership>(output) || has_event<raft::LogEndKnown>(output);
+    const auto is_refusal = [](const Input& input) {
+      return std::holds_alternative<PeerRefused>(input);
+    };
+    const bool had_reason = has_event<raft::LostLeadership>(output) ||
+                            has_event<raft::LogEndKnown>(output) ||
+                            std::ranges::any_of(inputs, is_refusal);
     if (!excuses.note(Excuses::kAmbiguousStep, had_reason)) check_refusal(voter, inputs, message);
   });
 }

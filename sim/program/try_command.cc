@@ -80,6 +80,7 @@ Result<Instant> end_of_fault(const TraceLine& line, const Setup& setup) {
 Result<Setup> setup_of(const TryArguments& arguments) {
   Setup setup{.nodes = arguments.nodes, .training_bytes = kNoTraining};
   setup.raft.ping_interval = 1s;
+  setup.refusals = true;
   Background& background = setup.background;
   Duration rtt{};
   Duration jitter{};

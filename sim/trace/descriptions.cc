@@ -282,6 +282,8 @@ std::string input_text(const Input& input) {
     return "the request '" + request_text(request->body) + "'";
   if (const auto* snapshot = std::get_if<SnapshotReceived>(&input))
     return "a snapshot of index " + number_text(snapshot->file.position.index);
+  if (const auto* refused = std::get_if<PeerRefused>(&input))
+    return "a refused connection to " + refused->peer.name();
   if (std::holds_alternative<raft::DiskDamage>(input)) return "a finding of its scrub";
   if (std::holds_alternative<CompressionJobDone>(input)) return "the end of a job of compression";
   if (std::holds_alternative<Persisted>(input)) return "the end of a write to its disk";

@@ -445,6 +445,7 @@ void visit_settings(const Visit& visit) {
   of_setup("dictionary-grace", &Setup::dictionary_grace);
   visit_background_settings(visit);
   of_setup("torn-commit-grace", &Setup::torn_commit_grace);
+  of_setup("refusals", &Setup::refusals);
   of_setup("damaged-states", &Setup::damaged_states);
   of_setup("clock-jumps", &Setup::clock_jumps);
   of_setup("trusts-any-clock", &Setup::trusts_any_clock);

@@ -47,6 +47,7 @@ enum class Stream : std::uint8_t {
   kBlockages,
   kStops,
   kLastMoments,
+  kRefusals,
   kCount,
 };
 

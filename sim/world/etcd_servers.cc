@@ -222,6 +222,7 @@ class EtcdServers::Layer {
     sessions_.turn(now());
     pump_.turn();
     queues_.turn();
+    node_.has_etcd_watches = pump_.size() > 0;
     if (pump_.has_work()) return search_later();
     for (const auto& [client, stream] : streams_) {
       if (!stream.awake) tell({client, EtcdEvent::Drained{}});

@@ -215,6 +215,7 @@ void Processes::stop(Node& node, const Crash& how) {
     state_.in_process(other, state_.setup.background.delay_most, [this, &node, &other] {
       if (!node.up()) state_.give(other, PeerUnreachable{node.id});
     });
+    transport_.refuse_later(other, node, [&node] { return !node.has_process(); });
   }
   node.doom.reset();
   node.snapshot_work = false;
@@ -228,6 +229,7 @@ void Processes::stop(Node& node, const Crash& how) {
   node.wake.reset();
   node.deferred.clear();
   node.watches = Watches(Node::kChangesLookedAt);
+  node.has_etcd_watches = false;
   ++node.process_number;
   node.restart_is_planned = false;
   desk_.drop_all(node);
@@ -286,8 +288,10 @@ void Processes::take_turn(Node& node) {
       wall->since_epoch = unix_time_at(now) + static_cast<int>(node.number) * 700ms +
                           node.wall_clock_error.value_or(Duration());
   }
-  const std::vector<Input> inputs = take_inputs(node, state_.setup.background.single_inputs);
+  std::vector<Input> inputs = take_inputs(node, state_.setup.background.single_inputs);
   check_busy(node, inputs.empty());
+  const bool is_watched = node.watches.size() > 0 || node.has_etcd_watches;
+  if (is_watched != replica.is_watched()) inputs.emplace(inputs.begin(), Watched{is_watched});
   state_.tell(&Witness::stepping, node, inputs);
   Output output = replica.step(node.clock.at(now), inputs);
   follow_events(node, output);

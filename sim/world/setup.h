@@ -93,6 +93,9 @@ struct Setup {
   Duration torn_commit_grace = repair::kTornCommitGrace;
 
   Background background{};
+  // Whether hosts refuse connections: after the end of a process, and once after a Reset, as a
+  // firewall may. Otherwise such attempts get no answer.
+  bool refusals = false;
   // Whether states may be damaged. Answers are not checked after the first damage, because those
   // before its detection may be wrong.
   bool damaged_states = false;

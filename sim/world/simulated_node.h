@@ -166,6 +166,7 @@ struct Node {
 
   DeferredMessages deferred{};
   Watches watches{kChangesLookedAt};
+  bool has_etcd_watches = false;
   // The requests that this process has not answered yet.
   std::set<RequestId> requests{};
 };

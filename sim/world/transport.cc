@@ -256,6 +256,24 @@ void Transport::reset(Node& from, Node& to) {
   if (to.up()) disconnect(from, to);
 }
 
+void Transport::reject(Node& from, Node& to) {
+  reset(from, to);
+  refuse_later(from, to, [] { return true; });
+  refuse_later(to, from, [] { return true; });
+}
+
+void Transport::refuse_later(Node& node, const Node& peer, std::function<bool()> is_refused) {
+  if (!state_.setup.refusals || !node.up()) return;
+  // As in io::PeerTransportOptions.
+  const Duration backoff = state_.choices.between(25ms, 50ms, Stream::kRefusals, node.number);
+  const Duration one_way =
+      state_.setup.background.delay_most + state_.network.speed(node.number, peer.number).delay;
+  state_.in_process(node, backoff + 3 * one_way,
+                    [this, &node, &peer, is_refused = std::move(is_refused)] {
+                      if (is_refused()) state_.give(node, PeerRefused{peer.id});
+                    });
+}
+
 void Transport::connect_to(Node& node) {
   for (Node& other : state_.nodes) {
     if (&other == &node || !other.up() || other.paused) continue;

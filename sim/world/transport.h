@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -19,7 +20,11 @@ class Transport {
   void send(Node& node, const std::vector<raft::Message>& messages);
   // Tells the node that the process's connection to it has ended.
   void disconnect(const Node& process, Node& node);
-  void reset(Node& from, Node& to);
+  // Breaks the connection. With Setup::refusals, the next attempts of both sides are refused.
+  void reject(Node& from, Node& to);
+  // Lets `node` try to connect to `peer` after a back-off. It is refused if `is_refused` then
+  // holds.
+  void refuse_later(Node& node, const Node& peer, std::function<bool()> is_refused);
   void connect_to(Node& node);
 
   // These require: the sets have no roles.
@@ -48,6 +53,7 @@ class Transport {
     Instant since;
   };
 
+  void reset(Node& from, Node& to);
   void tell_growth(const Node& from, Node& to, const Delivery& delivery);
   bool is_blocked(Node& from, Node& to, std::uint64_t bytes, bool overtakes);
   void end_blockages();

@@ -91,7 +91,7 @@ class World {
   void carry_out(const Cut& cut) { transport_.cut(cut); }
   void carry_out(const SetLink& link) { transport_.set_link(link); }
   void carry_out(const Heal& /*heal*/) { transport_.heal(); }
-  void carry_out(const Reset& reset) { transport_.reset(at(reset.from), at(reset.to)); }
+  void carry_out(const Reset& reset) { transport_.reject(at(reset.from), at(reset.to)); }
   void carry_out(const Connect& connect) { transport_.connect_to(at(connect.server)); }
   void carry_out(const Intercept& intercept) { transport_.intercept(intercept); }
   void carry_out(const Calm& calm);

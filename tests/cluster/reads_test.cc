@@ -54,6 +54,22 @@ TEST_F(Reads, LeaseReadsReturnLastAcknowledgedWrite) {
   }
 }
 
+// The leader asks only one follower, so one of the two is the chosen one when it stops.
+TEST_F(Reads, GoOnWhileEitherFollowerIsFrozenOrDead) {
+  Node& leader = cluster_.leader();
+  const auto read_often = [&] {
+    for (int i = 0; i < 50; ++i) ASSERT_EQ(get(leader, "consistency=linearizable").body, "1");
+  };
+  for (Node* follower : cluster_.others(leader)) {
+    read_often();
+    follower->pause();
+    read_often();
+    follower->resume();
+  }
+  cluster_.others(leader).front()->kill();
+  read_often();
+}
+
 TEST_F(Reads, StaleReadsWorkWithoutOtherServersAndReportAge) {
   const Node& alone = cluster_.follower();
   pause_all_but(alone);

@@ -3,17 +3,13 @@
 #include <gtest/gtest.h>
 
 #include <unistd.h>
-#include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
-#include <utility>
 #include <vector>
 
 #include "io/net/socket_address.h"
-#include "io/net/tcp_listener.h"
 #include "io/peer/tcp_dialer.h"
-#include "tests/io/kj_loop.h"
+#include "tests/io/connected_streams.h"
 
 namespace anchor::io::kj_stream_test {
 namespace {
@@ -24,211 +20,137 @@ std::string pattern(std::size_t size) {
   return text;
 }
 
-// Both ends of a connection.
-class KjStreamTest : public KjLoop {
- protected:
-  ~KjStreamTest() noexcept override = default;
-
-  void SetUp() override {
-    auto listener = TcpListener::listen(
-        &loop_, open_handles_, "127.0.0.1", 0,
-        {.waiting =
-             [this](const TcpAccept& into) {
-               server_ = kj::heap<KjStream>(*port_, accept_socket(&loop_, into, open_handles_));
-             },
-         .failed = [](const Error& error) { ADD_FAILURE() << error.message; }});
-    ASSERT_TRUE(listener);
-    listener_ = std::move(*listener);
-    auto dialled = dial_tcp(*port_, open_handles_, "peer:1",
-                            {*numeric_address({"127.0.0.1", listener_->port()})})
-                       .then([this](kj::Own<KjStream>&& stream) { client_ = kj::mv(stream); })
-                       .eagerlyEvaluate(nullptr);
-    ASSERT_TRUE(run_until([&] { return client_.get() != nullptr && server_.get() != nullptr; }));
-  }
-  void TearDown() override {
-    client_ = nullptr;
-    server_ = nullptr;
-    listener_ = nullptr;
-    EXPECT_TRUE(run_until([&] { return open_handles_.none(); }));
-  }
-
-  // Returns the bytes of one read; nullopt if the connection is broken.
-  std::optional<std::string> read(KjStream& stream, std::size_t min_bytes, std::size_t max_bytes) {
-    std::string buffer(max_bytes, '\0');
-    std::optional<std::string> result;
-    bool done = false;
-    auto reading = stream.tryRead(buffer.data(), min_bytes, max_bytes)
-                       .then(
-                           [&](std::size_t size) {
-                             result = buffer.substr(0, size);
-                             done = true;
-                           },
-                           [&](kj::Exception&&) { done = true; })
-                       .eagerlyEvaluate(nullptr);
-    EXPECT_TRUE(run_until([&] { return done; }));
-    return result;
-  }
-  // Writes a text that the buffers can hold, so the write completes immediately.
-  void write(KjStream& stream, std::string_view text) {
-    bool done = false;
-    auto writing =
-        stream.write(text.data(), text.size()).then([&] { done = true; }).eagerlyEvaluate(nullptr);
-    port_->drain();
-    EXPECT_TRUE(done);
-  }
-
-  HandleCount open_handles_;
-  std::unique_ptr<TcpListener> listener_;
-  kj::Own<KjStream> client_;
-  kj::Own<KjStream> server_;
-};
+using KjStreamTest = ConnectedStreams;
 
 TEST_F(KjStreamTest, SendsBytesInBothDirections) {
   write(*client_, "question");
-  EXPECT_EQ(read(*server_, 8, 100), "question");
+  EXPECT_EQ(read(*server_, 8), "question");
   write(*server_, "answer");
-  EXPECT_EQ(read(*client_, 6, 100), "answer");
+  EXPECT_EQ(read(*client_, 6), "answer");
 }
 
 // So the stream also notices the end of the input before all bytes have been read.
 TEST_F(KjStreamTest, ReadsAheadWhileBufferHoldsUnreadBytes) {
   const std::string text = pattern(100'000);
   write(*client_, text);
-  client_->shutdownWrite();
-  EXPECT_EQ(read(*server_, 60'000, 60'000), text.substr(0, 60'000));
+  client_->shut_down();
+  EXPECT_EQ(read(*server_, 60'000), text.substr(0, 60'000));
   EXPECT_TRUE(run_until([&] { return server_->ended_by_peer(); }));
-  EXPECT_EQ(read(*server_, 40'000, 50'000), text.substr(60'000));
+  EXPECT_EQ(read(*server_, 50'000), text.substr(60'000));
 }
 
 TEST_F(KjStreamTest, KeepsOrderOfBytesForReadsOfAnySize) {
   const std::string text = pattern(1 << 20);
   write(*client_, text);
+  client_->shut_down();
   std::string all;
-  for (std::size_t size = 1; all.size() < text.size(); size = size * 7 % 50'021) {
-    const auto piece = read(*server_, 1, size);
+  for (std::size_t size = 1; all.size() < text.size(); size = size * 7 % 150'001) {
+    const auto piece = read(*server_, size);
     ASSERT_TRUE(piece);
     all += *piece;
   }
   EXPECT_EQ(all, text);
 }
 
-TEST_F(KjStreamTest, ReadReturnsAtMostRequestedBytes) {
-  write(*client_, "headerbody");
-  EXPECT_EQ(read(*server_, 6, 6), "header");
-  EXPECT_EQ(read(*server_, 4, 4), "body");
-}
-
 TEST_F(KjStreamTest, SendsWritesOfOneTurnTogether) {
-  for (int i = 0; i < 100; ++i) {
-    auto written = client_->write("0123456789", 10).eagerlyEvaluate(nullptr);
-  }
-  EXPECT_EQ(read(*server_, 1, 5000)->size(), 1000U);
+  for (int i = 0; i < 100; ++i) queue(*client_, "0123456789");
+  EXPECT_EQ(read(*server_, 1), "0");
+  std::string rest(5000, '\0');
+  EXPECT_EQ(server_->take(rest), 999U);
 }
 
-TEST_F(KjStreamTest, LargeWriteWaitsForReader) {
+TEST_F(KjStreamTest, KeepsWhatTheSocketCannotTakeYet) {
   const std::string sent = pattern(32 << 20);
-  bool written = false;
-  auto writing = client_->write(sent.data(), sent.size())
-                     .then([&] { written = true; })
-                     .eagerlyEvaluate(nullptr);
-  // The write exceeds all buffers, and the other side does not read yet.
-  for (int turn = 0; turn < 1000; ++turn) uv_run(&loop_, UV_RUN_NOWAIT);
-  EXPECT_FALSE(written);
-
-  EXPECT_EQ(read(*server_, sent.size(), sent.size()), sent);
-  EXPECT_TRUE(run_until([&] { return written; }));
+  queue(*client_, "first");
+  write(*client_, sent);
+  write(*client_, sent);
+  write(*client_, "last");
+  EXPECT_TRUE(read(*server_, 2 * sent.size() + 9) == "first" + sent + sent + "last");
 }
 
 TEST_F(KjStreamTest, CancelledReadConsumesNoBytes) {
   {
     std::string gone(10, '\0');
-    auto cancelled = server_->tryRead(gone.data(), 10, 10).eagerlyEvaluate(nullptr);
+    auto cancelled = server_->read(gone).eagerlyEvaluate(nullptr);
     port_->drain();
   }
   write(*client_, "0123456789");
-  EXPECT_EQ(read(*server_, 10, 10), "0123456789");
+  EXPECT_EQ(read(*server_, 10), "0123456789");
 }
 
 TEST_F(KjStreamTest, ReadReturnsEarlyAtEndOfInput) {
   write(*client_, "last words");
   client_ = nullptr;
-  EXPECT_EQ(read(*server_, 100, 100), "last words");
-  EXPECT_EQ(read(*server_, 1, 100), "");
+  EXPECT_EQ(read(*server_, 100), "last words");
+  EXPECT_EQ(read(*server_, 100), "");
   EXPECT_TRUE(server_->ended_by_peer());
 }
 
 TEST_F(KjStreamTest, SendsWrittenBytesBeforeItIsDestroyed) {
-  auto written = client_->write("farewell", 8).eagerlyEvaluate(nullptr);
+  queue(*client_, "farewell");
   client_ = nullptr;
-  EXPECT_EQ(read(*server_, 100, 100), "farewell");
+  EXPECT_EQ(read(*server_, 100), "farewell");
 }
 
 TEST_F(KjStreamTest, MutedStreamSendsNothing) {
-  auto written = client_->write("not this", 8).eagerlyEvaluate(nullptr);
+  queue(*client_, "not this");
   client_->mute();
   client_ = nullptr;
-  EXPECT_EQ(read(*server_, 100, 100), "");
+  EXPECT_EQ(read(*server_, 100), "");
 }
 
 TEST_F(KjStreamTest, CanReadAfterShuttingDownWrites) {
-  auto written = client_->write("request", 7).eagerlyEvaluate(nullptr);
-  client_->shutdownWrite();
-  EXPECT_EQ(read(*server_, 100, 100), "request");
+  queue(*client_, "request");
+  client_->shut_down();
+  EXPECT_EQ(read(*server_, 100), "request");
   write(*server_, "response");
-  EXPECT_EQ(read(*client_, 8, 100), "response");
+  EXPECT_EQ(read(*client_, 8), "response");
 }
 
-TEST_F(KjStreamTest, ReportsBrokenConnectionAndFailsReadsAndWrites) {
-  bool told = false;
-  auto telling =
-      client_->whenWriteDisconnected().then([&] { told = true; }).eagerlyEvaluate(nullptr);
+TEST_F(KjStreamTest, ReadFailsWhenConnectionIsReset) {
   // A socket that is closed with unread bytes resets its connection.
-  write(*client_, "unread");
-  ASSERT_TRUE(run_until([&] { return read(*server_, 1, 1) == "u"; }));
-  write(*client_, std::string(1 << 16, 'x'));
+  write(*client_, pattern(1 << 18));
+  ASSERT_TRUE(read(*server_, 1));
   server_ = nullptr;
-  EXPECT_TRUE(run_until([&] {
-    if (!told) auto ignored = client_->write("more", 4).eagerlyEvaluate(nullptr);
-    return told;
-  }));
-  EXPECT_FALSE(read(*client_, 1, 1));
-  bool failed = false;
-  auto failing = client_->write("more", 4)
-                     .catch_([&](kj::Exception&&) { failed = true; })
-                     .eagerlyEvaluate(nullptr);
-  port_->drain();
-  EXPECT_TRUE(failed);
+  EXPECT_FALSE(read(*client_, 1));
+  EXPECT_TRUE(client_->ended_by_peer());
 }
 
 TEST_F(KjStreamTest, FailsWhenMoreBytesArriveThanAllowed) {
   server_->limit_input(10);
   write(*client_, "0123456789");
-  EXPECT_EQ(read(*server_, 10, 10), "0123456789");
+  EXPECT_EQ(read(*server_, 10), "0123456789");
   write(*client_, "x");
-  EXPECT_FALSE(read(*server_, 1, 1));
+  EXPECT_FALSE(read(*server_, 1));
   EXPECT_FALSE(server_->ended_by_peer());
 }
 
 TEST_F(KjStreamTest, CanBeDestroyedDuringReadsAndWrites) {
-  const std::string sent = pattern(32 << 20);
   std::string buffer(100, '\0');
   {
-    auto writing = client_->write(sent.data(), sent.size()).eagerlyEvaluate(nullptr);
-    auto reading = client_->tryRead(buffer.data(), 1, 100).eagerlyEvaluate(nullptr);
-    port_->drain();
+    auto reading = client_->read(buffer).eagerlyEvaluate(nullptr);
+    write(*client_, pattern(32 << 20));
   }
   client_ = nullptr;
 }
 
-TEST_F(KjStreamTest, DiallingFailsIfPortIsClosed) {
-  const std::string address = "127.0.0.1:" + std::to_string(listener_->port());
-  listener_ = nullptr;
-  bool refused = false;
-  auto dialled =
-      dial_tcp(*port_, open_handles_, address, {*numeric_address(*parse_host_port(address))})
-          .then([](auto&&) {}, [&](kj::Exception&&) { refused = true; })
-          .eagerlyEvaluate(nullptr);
-  EXPECT_TRUE(run_until([&] { return refused; }));
+TEST_F(KjStreamTest, DiallingReportsRefusalOnlyIfAllAddressesRefuse) {
+  const sockaddr_storage open = *numeric_address({"127.0.0.1", listener_->port()});
+  const sockaddr_storage closed = *numeric_address({"127.0.0.2", listener_->port()});
+  int refusals = 0;
+  const auto connects = [&](const std::vector<sockaddr_storage>& addresses) {
+    std::optional<bool> connected;
+    auto dialled =
+        dial_tcp(*port_, open_handles_, "peer:1", addresses, [&] { ++refusals; })
+            .then([&](auto&&) { connected = true; }, [&](kj::Exception&&) { connected = false; })
+            .eagerlyEvaluate(nullptr);
+    EXPECT_TRUE(run_until([&] { return connected.has_value(); }));
+    return connected.value_or(false);
+  };
+  EXPECT_TRUE(connects({closed, open}));
+  EXPECT_EQ(refusals, 0);
+  EXPECT_FALSE(connects({closed, closed}));
+  EXPECT_EQ(refusals, 1);
 }
 
 TEST_F(KjStreamTest, DiallingCanBeCancelledAtAnyTime) {

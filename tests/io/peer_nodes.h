@@ -46,6 +46,9 @@ class Node final : public PeerTransportHandler {
   void on_peer_unreachable(const raft::ServerId& peer) override {
     unreachable.push_back(peer.name());
   }
+  void on_connection_refused(const raft::ServerId& peer) override {
+    refusing.push_back(peer.name());
+  }
   std::optional<PeerRefusal> refuse(const PeerHello& hello,
                                     const raft::ServerId& receiver) override {
     if (hello.cluster_id != kCluster) return PeerRefusal{"another cluster"};
@@ -121,6 +124,7 @@ class Node final : public PeerTransportHandler {
   std::vector<std::uint64_t> received_in_turn;
   std::function<void()> on_received;
   std::vector<std::string> unreachable;
+  std::vector<std::string> refusing;
   std::vector<std::string> refusals;
   std::vector<std::string> connect_failures;
   std::function<void()> on_refusal;

@@ -154,6 +154,16 @@ TEST_F(PeerTransportTest, ReconnectsAfterPeerRestarts) {
   EXPECT_EQ(a.unreachable.size(), 1U);
 }
 
+TEST_F(PeerTransportTest, ReportsThatPortOfStoppedPeerRefuses) {
+  Node& a = start_member("a");
+  Node& b = start_member("b");
+  ASSERT_TRUE(connect(a, b));
+  EXPECT_TRUE(a.refusing.empty());
+  stop(b);
+  ASSERT_TRUE(run_until([&] { return !a.refusing.empty(); }));
+  EXPECT_EQ(a.refusing.front(), "b");
+}
+
 TEST_F(PeerTransportTest, PeerThatConnectsAfterItsStartEndsBackOff) {
   Node& a = start_member("a", {.backoff_min = 36000s, .backoff_max = 36000s});
   Node& b = start_member("b");
@@ -283,6 +293,23 @@ TEST_F(PeerReplies, ArriveOnceAndMostlyWithoutCallsOfTheirOwn) {
   }
   EXPECT_TRUE(std::ranges::is_permutation(numbers_of(*leader_), sent));
   const auto& calls = follower_->transport.round_trips(id("a"))->counts();
+  EXPECT_LT(std::reduce(calls.begin(), calls.end()), 90U);
+}
+
+TEST_F(PeerReplies, OfLeaderTravelInAnswersToo) {
+  connect_both();
+  ASSERT_TRUE(goes_through(*leader_, *follower_));
+  for (std::size_t count = 1; count <= 100; ++count) {
+    raft::Message question = follower_->message(*leader_, count);
+    question.body = raft::ReadIndexRequest{};
+    follower_->transport.send(question);
+    ASSERT_TRUE(run_until([&] { return leader_->received.size() == count; }));
+    raft::Message answer = leader_->message(*follower_, count);
+    answer.body = raft::ReadIndexReply{};
+    leader_->transport.send(answer);
+    ASSERT_TRUE(run_until([&] { return follower_->received.size() == count + 1; }));
+  }
+  const auto& calls = leader_->transport.round_trips(id("b"))->counts();
   EXPECT_LT(std::reduce(calls.begin(), calls.end()), 90U);
 }
 

@@ -96,6 +96,8 @@ struct AppendEntries {
   std::vector<MemberRecord> member_records{};
   // The election timeout that suits the link; zero if the configured one does (waits.h).
   Duration timeout{};
+  // The leader has no lease readers, so the answer may have a short promise (leader_lease.h).
+  bool allows_short_promise = false;
 
   friend bool operator==(const AppendEntries&, const AppendEntries&) = default;
 };
@@ -119,6 +121,8 @@ struct AppendAccepted {
   std::optional<bool> log_end_unknown{};
   // The follower is slow to apply committed entries.
   bool applies_late = false;
+  // Clients of the follower wait for changes, so it wants to learn of each commit without delay.
+  bool awaits_commits = false;
 
   friend bool operator==(const AppendAccepted&, const AppendAccepted&) = default;
 };
@@ -145,6 +149,8 @@ struct Heartbeat {
   Duration timeout{};
   // The time since the leader last heard this follower.
   Duration silence{};
+  // As in AppendEntries.
+  bool allows_short_promise = false;
 
   friend bool operator==(const Heartbeat&, const Heartbeat&) = default;
 };
@@ -195,8 +201,8 @@ struct Pong {
   friend bool operator==(const Pong&, const Pong&) = default;
 };
 
-// A follower that has reads to serve asks for the commit index (dissertation 6.4). A `context` is
-// never used twice in a boot.
+// A follower asks for the commit index, for reads that have already arrived (dissertation 6.4). A
+// `context` is never used twice in a boot.
 struct ReadIndexRequest {
   std::uint64_t context = 0;
   // The leader may answer from its lease, without asking a quorum.
@@ -205,7 +211,7 @@ struct ReadIndexRequest {
   friend bool operator==(const ReadIndexRequest&, const ReadIndexRequest&) = default;
 };
 
-// The leader's commit index at a time after the request arrived, when it still led. If `by_lease`,
+// An index that covers everything that was committed before the request was sent. If `by_lease`,
 // this holds only while clocks stay within their maximum drift.
 struct ReadIndexReply {
   std::uint64_t context = 0;

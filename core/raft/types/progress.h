@@ -92,9 +92,13 @@ struct CatchUp {
 // The leader's rounds of heartbeats, as far as they concern one follower. Reads and leases rest on
 // them (reads.h, leader_lease.h).
 struct Rounds {
+  // The newest round for reads for which the leader has chosen this follower.
+  Round chosen{};
   // The newest round that was sent to the follower, and the newest that it has answered.
   Round asked{};
   Round answered{};
+  // The last round that was sent while `appended` had caught up. No earlier one awaits its answer.
+  Round awaited{};
   // The newest round that it has answered on the connection for entries. If this stays behind
   // `asked`, a large message is in the way, and the round is repeated in a Heartbeat.
   Round appended{};
@@ -118,6 +122,8 @@ struct Timing {
   // How long the newest round took, until that is added to the measurements. Of the answers that a
   // pause has held up, only the last one thus counts.
   std::optional<Duration> round_trip{};
+  // The same, but it stays. Reads ask the fastest followers.
+  Duration last_round_trip{};
   // The time from sending entries until they are acknowledged, and when the newest acknowledged
   // ones were sent. An idle follower's delay may be old, which the second field shows.
   LastingDelay acknowledging{};
@@ -138,6 +144,7 @@ struct Health {
   bool short_of_disk = false;
   bool short_of_memory = false;
   bool applies_late = false;
+  bool awaits_commits = false;
   // It asks for help with its data, or has given up its log. It cannot vote.
   bool being_repaired = false;
   // If not zero, its state is wrong or was dropped. It then needs a snapshot of this entry or a

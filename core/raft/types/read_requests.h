@@ -47,6 +47,8 @@ struct Reads {
   std::vector<ReadRequest> waiting;
   // Rounds that no quorum has answered yet, ascending.
   std::deque<Asked> asked;
+  // If the newest of them was sent to a quorum only: when its answers are late.
+  Instant late_at{};
 };
 
 // How new a state is: the state after entry `index` includes everything that was committed anywhere

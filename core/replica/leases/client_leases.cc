@@ -190,7 +190,12 @@ std::optional<Outcome> ClientLeases::add_query(const ReplicaState& replica,
   queries_.emplace_hint(queries_.end(), id, Query{proposer, *decoded, caller, holds, is_large});
   const auto* origin = std::get_if<ForwardedFrom>(&proposer);
   if (origin != nullptr && !decoded->keep_alive) wanted_forwards_.insert(*origin);
-  unconfirmed_.add(id);
+  // A forwarded query may confirm itself, but no other. It may have been delayed, and later queries
+  // may have begun after another leader was elected.
+  const auto index = origin != nullptr
+                         ? replica.raft.read_index_without_round({origin->peer, origin->boot})
+                         : std::nullopt;
+  index ? unconfirmed_.add_confirmed(id, *index) : unconfirmed_.add(id);
   return std::nullopt;
 }
 

@@ -98,8 +98,9 @@ class LeaseExpiry {
 
 // Renews leases, answers queries about them, and deletes expired ones.
 //
-// A renewal or query adds nothing to the log. The leader answers it after it has confirmed that it
-// still led when the request arrived. A lease does not expire while its renewal waits.
+// A renewal or query adds nothing to the log. The leader answers it after it has confirmed that no
+// later leader was elected before the request began. Such a leader restarts every TTL, so the time
+// that a client is told holds from when it asked. A lease does not expire while its renewal waits.
 class ClientLeases {
  public:
   explicit ClientLeases(const ReplicaOptions& options)

@@ -71,6 +71,11 @@ bool needs_slices(const ReplicaState& replica, const Read& read) {
 
 // --- Read indexes -------------------------------------------------------------------------------
 
+void PendingReads::add_confirmed(RequestId read, raft::Index index) {
+  if (confirmed_.empty() || confirmed_.back().index != index) confirmed_.push_back({index, {}});
+  confirmed_.back().reads.push_back(read);
+}
+
 bool PendingReads::ask_leader(ReplicaState& replica, bool by_lease) {
   if (!replica.leader) return false;
   const Instant now = replica.now;

@@ -22,6 +22,8 @@ namespace anchor {
 class PendingReads {
  public:
   void add(RequestId read) { unasked_.push_back(read); }
+  // Adds a read that already has its index.
+  void add_confirmed(RequestId read, raft::Index index);
 
   // Requests a read index from the leader if that is due, and returns whether it did. Only one
   // request is open at a time, so that load produces larger batches instead of more requests. If

@@ -140,6 +140,7 @@ class ClientRequests {
   // Adds work that was done for a read.
   void charge(RequestId id, std::uint64_t work) { requests_.find(id.value())->cost.work += work; }
 
+  bool has_lock_waiters() const { return locks_.size() > 0; }
   // Requests that `Locks` makes. They are to be processed like other clients' requests.
   bool has_lock_requests() const { return locks_.has_requests(); }
   std::vector<ClientRequest> take_lock_requests() { return locks_.take_requests(); }

@@ -121,6 +121,38 @@ TEST(Commit, NewEntryCarriesCommitIndexInsteadOfSeparateMessage) {
   EXPECT_TRUE(server.take_sent().empty());
 }
 
+// Lets server 2, whose clients wait for changes, acknowledge the log up to `match`.
+void accept_and_await(Server& server, std::uint64_t match) {
+  server.take_sent();
+  server.hear(2, Term(1),
+              AppendAccepted{.match_index = Index(match), .round = {}, .awaits_commits = true});
+}
+
+TEST(Commit, IsToldOnceAndImmediatelyToFollowerThatAwaitsIt) {
+  Server server(Start{});
+  make_established_leader(server);
+  ASSERT_TRUE(server.propose());
+  server.complete_writes();
+  accept_and_await(server, 2);
+  EXPECT_EQ(server.take<AppendEntries>(2).at(0).commit_index, Index(2));
+  EXPECT_TRUE(server.take_sent().empty());
+  accept_and_await(server, 2);
+  server.wait(Options{}.heartbeat_interval / 10);
+  EXPECT_TRUE(server.take<AppendEntries>(2).empty());
+  EXPECT_EQ(server.take<AppendEntries>(3).size(), 1U);
+}
+
+TEST(Commit, IsToldByTheTimerWhileLaterEntriesAreUncommitted) {
+  Server server(Start{});
+  make_established_leader(server);
+  ASSERT_TRUE(server.propose() && server.propose());
+  server.complete_writes();
+  accept_and_await(server, 2);
+  EXPECT_TRUE(server.take_sent().empty());
+  server.wait(Options{}.heartbeat_interval / 10);
+  EXPECT_EQ(server.take<AppendEntries>(2).at(0).commit_index, Index(2));
+}
+
 TEST(Commit, AllServersCommitSameEntries) {
   Cluster cluster(5);
   cluster.elect(1);

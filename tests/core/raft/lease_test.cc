@@ -152,9 +152,10 @@ TEST(Lease, OfSoleVoterNeedsNoPromises) {
 }
 
 TEST(Lease, AnswersReadRequestOfFollower) {
-  Server server(Start{});
+  Server server(Start{.configuration = configuration_of(5)});
   make_established_leader(server);
-  server.hear(2, Term(1), answer(server, begin_round(server), kTimeout));
+  const Round round = begin_round(server);
+  for (const int follower : {2, 4}) server.hear(follower, Term(1), answer(server, round, kTimeout));
   server.take_sent();
   server.hear(3, Term(1), ReadIndexRequest{.context = 7, .lease = true});
   const auto replies = server.take<ReadIndexReply>(3);

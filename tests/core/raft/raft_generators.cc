@@ -89,12 +89,13 @@ void randomise(FreshnessStamp& stamp) {
   randomise_all(stamp.boot, stamp.echo, stamp.age);
 }
 void randomise(AppendEntries& append) {
-  randomise_all(append.previous, append.commit_index, append.round, append.entries, append.stamp);
+  randomise_all(append.previous, append.commit_index, append.round, append.entries, append.stamp,
+                append.allows_short_promise);
   append.timeout = static_cast<int>(draw_below(60'000)) * 1ms;
 }
 void randomise(AppendAccepted& accepted) {
   randomise_all(accepted.match_index, accepted.round, accepted.promise, accepted.sent,
-                accepted.snapshot_wanted, accepted.short_of_disk);
+                accepted.snapshot_wanted, accepted.short_of_disk, accepted.awaits_commits);
 }
 void randomise(AppendRejected& rejected) {
   randomise_all(rejected.previous_index, rejected.hint, rejected.round, rejected.promise,
@@ -117,7 +118,7 @@ void randomise(TimeoutNow& request) {
   randomise(request.chosen);
 }
 void randomise(Heartbeat& heartbeat) {
-  randomise_all(heartbeat.round, heartbeat.silence);
+  randomise_all(heartbeat.round, heartbeat.silence, heartbeat.allows_short_promise);
   heartbeat.timeout = static_cast<int>(draw_below(60'000)) * 1ms;
 }
 void randomise(HeartbeatReply& reply) {

@@ -13,11 +13,29 @@ AppendAccepted accepted(std::uint64_t match, Round round) {
   return {.match_index = Index(match), .round = round};
 }
 
-// Returns the round of the newest message that was sent to server `to`.
-Round last_round(Server& server, int to) {
-  const auto requests = server.take<AppendEntries>(to);
-  EXPECT_FALSE(requests.empty());
-  return requests.empty() ? Round() : requests.back().round;
+// Returns the leader's newest round, and drops the messages that it has sent.
+Round last_round(Server& server) {
+  server.take<AppendEntries>();
+  return server.raft().leading()->round;
+}
+
+// Returns the servers that were sent AppendEntries since the last call.
+std::vector<int> asked(Server& server) {
+  std::vector<int> numbers;
+  for (int number = 2; number <= 5; ++number) {
+    if (!server.take<AppendEntries>(number).empty()) numbers.push_back(number);
+  }
+  return numbers;
+}
+
+// Lets these followers answer a heartbeat in this order, one in each millisecond.
+void answer_heartbeat(Server& server, const std::vector<int>& followers) {
+  server.wait(Options{}.heartbeat_interval);
+  const Round round = last_round(server);
+  for (const int follower : followers) {
+    server.wait(1ms);
+    server.hear(follower, Term(1), accepted(1, round));
+  }
 }
 
 // Returns a follower of server 2 in term 1. Of the three entries in its log, the first two are
@@ -39,7 +57,7 @@ TEST(Read, IsConfirmedByRoundThatQuorumAnswers) {
   make_established_leader(server);
   server.ask_to_read(1);
   EXPECT_EQ(server.confirmed_read(1), std::nullopt);
-  server.hear(2, Term(1), accepted(1, last_round(server, 2)));
+  server.hear(2, Term(1), accepted(1, last_round(server)));
   EXPECT_EQ(server.confirmed_read(1), Index(1));
 }
 
@@ -52,7 +70,7 @@ TEST(Read, WaitsUntilEntryOfLeadersTermIsCommitted) {
   server.complete_write();
   server.hear(2, Term(2), accepted(3, Round(0)));
   EXPECT_EQ(server.confirmed_read(1), std::nullopt);
-  server.hear(2, Term(2), accepted(3, last_round(server, 2)));
+  server.hear(2, Term(2), accepted(3, last_round(server)));
   EXPECT_EQ(server.confirmed_read(1), Index(3));
 }
 
@@ -60,9 +78,9 @@ TEST(Read, IsNotConfirmedByAnswerToEarlierRound) {
   Server server(Start{});
   make_established_leader(server);
   server.wait(Options{}.heartbeat_interval);
-  const Round earlier = last_round(server, 2);
+  const Round earlier = last_round(server);
   server.ask_to_read(1);
-  ASSERT_GT(last_round(server, 3), earlier);
+  ASSERT_GT(last_round(server), earlier);
   server.hear(2, Term(1), accepted(1, earlier));
   EXPECT_EQ(server.confirmed_read(1), std::nullopt);
 }
@@ -71,11 +89,11 @@ TEST(Read, IsNotConfirmedByMinority) {
   Server server(Start{.configuration = configuration_of(5)});
   make_established_leader(server);
   server.ask_to_read(1);
-  const Round round = last_round(server, 2);
+  const Round round = last_round(server);
   server.hear(2, Term(1), accepted(1, round));
   server.hear(2, Term(1), accepted(1, round));
   EXPECT_EQ(server.confirmed_read(1), std::nullopt);
-  server.hear(5, Term(1), accepted(1, round));
+  server.hear(3, Term(1), accepted(1, round));
   EXPECT_EQ(server.confirmed_read(1), Index(1));
 }
 
@@ -86,7 +104,8 @@ TEST(Read, IsNotConfirmedByLearners) {
   Server server(Start{.configuration = configuration});
   make_established_leader(server);
   server.ask_to_read(1);
-  server.hear(3, Term(1), accepted(1, last_round(server, 3)));
+  server.wait(Options{}.heartbeat_interval);
+  server.hear(3, Term(1), accepted(1, last_round(server)));
   EXPECT_EQ(server.confirmed_read(1), std::nullopt);
 }
 
@@ -103,13 +122,13 @@ TEST(Read, IsConfirmedByRejectionOfEntries) {
   Server server(Start{});
   make_established_leader(server);
   server.ask_to_read(1);
-  const Round round = last_round(server, 2);
+  const Round round = last_round(server);
   server.hear(2, Term(1), AppendRejected{.previous_index = Index(1), .hint = {}, .round = round});
   EXPECT_EQ(server.confirmed_read(1), Index(1));
 }
 
 TEST(Read, OneRoundConfirmsAllReadsBeforeIt) {
-  Server server(Start{});
+  Server server(Start{.configuration = configuration_of(5)});
   make_established_leader(server);
   server.step([&](Raft& raft) {
     raft.request_read_index(1, false);
@@ -118,7 +137,8 @@ TEST(Read, OneRoundConfirmsAllReadsBeforeIt) {
   });
   const auto requests = server.take<AppendEntries>(2);
   ASSERT_EQ(requests.size(), 1U);
-  server.hear(2, Term(1), accepted(1, requests.front().round));
+  for (const int follower : {2, 3})
+    server.hear(follower, Term(1), accepted(1, requests.front().round));
   EXPECT_EQ(server.confirmed_read(1), Index(1));
   EXPECT_EQ(server.take<ReadIndexReply>(2).at(0).context, 7U);
   EXPECT_EQ(server.take<ReadIndexReply>(3).at(0).context, 8U);
@@ -135,7 +155,7 @@ TEST(Read, OnlyNewestRequestOfFollowerIsAnswered) {
   EXPECT_EQ(std::get<Leader>(server.raft().role()).reads.waiting.size(), 1U);
   server.complete_writes();
   server.hear(2, Term(1), accepted(1, Round(1)));
-  server.hear(2, Term(1), accepted(1, last_round(server, 2)));
+  server.hear(2, Term(1), accepted(1, last_round(server)));
   const auto replies = server.take<ReadIndexReply>(3);
   ASSERT_EQ(replies.size(), 1U);
   EXPECT_EQ(replies[0].context, 7U);
@@ -145,13 +165,13 @@ TEST(Read, WaitsForNextRoundIfItArrivesDuringRound) {
   Server server(Start{});
   make_established_leader(server);
   server.ask_to_read(1);
-  const Round first = last_round(server, 2);
+  const Round first = last_round(server);
   server.ask_to_read(2);
   EXPECT_TRUE(server.take<AppendEntries>(2).empty());
   server.hear(2, Term(1), accepted(1, first));
   EXPECT_EQ(server.confirmed_read(1), Index(1));
   EXPECT_EQ(server.confirmed_read(2), std::nullopt);
-  const Round second = last_round(server, 2);
+  const Round second = last_round(server);
   EXPECT_GT(second, first);
   server.hear(2, Term(1), accepted(1, second));
   EXPECT_EQ(server.confirmed_read(2), Index(1));
@@ -161,7 +181,7 @@ TEST(Read, UsesCommitIndexFromStartOfItsRound) {
   Server server(Start{});
   make_established_leader(server);
   server.ask_to_read(1);
-  const Round round = last_round(server, 2);
+  const Round round = last_round(server);
   ASSERT_TRUE(server.propose());
   server.complete_write();
   server.hear(3, Term(1), accepted(2, Round(0)));
@@ -176,7 +196,7 @@ TEST(Read, IsConfirmedByNextHeartbeatIfItsRoundIsLost) {
   server.ask_to_read(1);
   server.take_sent();
   server.wait(Options{}.heartbeat_interval);
-  server.hear(2, Term(1), accepted(1, last_round(server, 2)));
+  server.hear(2, Term(1), accepted(1, last_round(server)));
   EXPECT_EQ(server.confirmed_read(1), Index(1));
 }
 
@@ -192,7 +212,7 @@ TEST(Read, IsNeverConfirmedByDeposedLeader) {
   Server server(Start{});
   make_established_leader(server);
   server.ask_to_read(1);
-  const Round round = last_round(server, 2);
+  const Round round = last_round(server);
   server.hear(3, Term(2), AppendRejected{});
   server.hear(2, Term(1), accepted(1, round));
   EXPECT_EQ(server.confirmed_read(1), std::nullopt);
@@ -209,6 +229,67 @@ TEST(Read, IsNeverConfirmedByPartitionedLeader) {
   EXPECT_EQ(cluster[1].confirmed_read(1), std::nullopt);
 }
 
+// --- Whom the leader asks ---------------------------------------------------------------------
+
+TEST(ReadRound, GoesOnlyToTheFastestQuorum) {
+  Server server(Start{.configuration = configuration_of(5)});
+  make_established_leader(server);
+  answer_heartbeat(server, {5, 3, 2, 4});
+  server.ask_to_read(1);
+  EXPECT_EQ(asked(server), (std::vector{3, 5}));
+}
+
+TEST(ReadRound, GoesToBothMajoritiesOfJointConfiguration) {
+  Configuration configuration = configuration_of(5);
+  configuration.voters = {id_of(1), id_of(2), id_of(3)};
+  configuration.outgoing_voters = {id_of(1), id_of(4), id_of(5)};
+  Server server(Start{.configuration = configuration});
+  make_established_leader(server);
+  ASSERT_TRUE(server.raft().configuration().joint());
+  answer_heartbeat(server, {3, 2, 5, 4});
+  server.ask_to_read(1);
+  EXPECT_EQ(asked(server), (std::vector{3, 5}));
+}
+
+TEST(ReadRound, GoesToAllWhenTheChosenFollowerIsLateAndThenAvoidsIt) {
+  Server server(Start{});
+  make_established_leader(server);
+  answer_heartbeat(server, {2, 3});
+  server.ask_to_read(1);
+  ASSERT_EQ(asked(server), std::vector{2});
+  const Instant began = server.now();
+  server.wait_for_deadline();
+  EXPECT_LT(server.now() - began, 5ms);
+  ASSERT_EQ(asked(server), (std::vector{2, 3}));
+  server.hear(3, Term(1), accepted(1, last_round(server)));
+  EXPECT_EQ(server.confirmed_read(1), Index(1));
+  server.ask_to_read(2);
+  EXPECT_EQ(asked(server), std::vector{3});
+}
+
+TEST(ReadRound, ThatIsTheHeartbeatGoesToAll) {
+  Server server(Start{});
+  make_established_leader(server);
+  answer_heartbeat(server, {2, 3});
+  server.wait(server.raft().leading()->heartbeat_due - 1ms - server.now());
+  server.ask_to_read(1);
+  server.ask_to_read(2);
+  ASSERT_EQ(asked(server), std::vector{2});
+  server.wait(1ms);
+  EXPECT_EQ(asked(server), (std::vector{2, 3}));
+}
+
+// Its answer would look like that of a slow link, since round trips count from a round's start.
+TEST(ReadRound, DoesNotReachOtherFollowersWithLaterEntries) {
+  Server server(Start{});
+  make_established_leader(server);
+  answer_heartbeat(server, {2, 3});
+  const Round heartbeat = last_round(server);
+  server.ask_to_read(1);
+  ASSERT_TRUE(server.propose());
+  EXPECT_EQ(server.take<AppendEntries>(3).at(0).round, heartbeat);
+}
+
 // --- At a follower -----------------------------------------------------------------------------
 
 TEST(FollowerRead, AsksTheLeader) {
@@ -217,17 +298,59 @@ TEST(FollowerRead, AsksTheLeader) {
   EXPECT_EQ(server.take<ReadIndexRequest>(2), std::vector{ReadIndexRequest{7}});
 }
 
-TEST(FollowerRead, LeaderAnswersOnceQuorumConfirmsIt) {
+TEST(FollowerRead, NeedsNoRoundIfFollowerAndLeaderAreQuorum) {
   Server server(Start{});
   make_established_leader(server);
   server.hear(3, Term(1), ReadIndexRequest{7}, Boot(4));
-  EXPECT_TRUE(server.take<ReadIndexReply>(3).empty());
-  server.hear(2, Term(1), accepted(1, last_round(server, 2)));
   EXPECT_EQ(server.take<ReadIndexReply>(3), (std::vector{ReadIndexReply{
                                                 .context = 7,
                                                 .requester_boot = Boot(4),
                                                 .read_index = Index(1),
                                             }}));
+  EXPECT_TRUE(server.take_sent().empty());
+}
+
+TEST(FollowerRead, NeedsRoundIfTheyAreNoQuorum) {
+  Configuration with_learner = configuration_of(4);
+  with_learner.voters.pop_back();
+  with_learner.learners = {id_of(4)};
+  Configuration joint = configuration_of(4);
+  joint.voters = {id_of(1), id_of(2), id_of(4)};
+  joint.outgoing_voters = {id_of(1), id_of(2), id_of(3)};
+  for (const Configuration& configuration : {configuration_of(5), with_learner, joint}) {
+    Server server(Start{.configuration = configuration});
+    make_established_leader(server);
+    server.hear(4, Term(1), ReadIndexRequest{7});
+    EXPECT_TRUE(server.take<ReadIndexReply>(4).empty());
+    const Round round = last_round(server);
+    for (const int follower : {2, 3}) server.hear(follower, Term(1), accepted(1, round));
+    EXPECT_EQ(server.take<ReadIndexReply>(4).size(), 1U);
+  }
+}
+
+TEST(FollowerRead, WaitsUntilEntryOfLeadersTermIsCommitted) {
+  Server server(Start{.log_terms = {1, 1}});
+  make_leader(server);
+  server.complete_writes();
+  server.hear(3, Term(2), ReadIndexRequest{7});
+  EXPECT_TRUE(server.take<ReadIndexReply>(3).empty());
+  server.hear(2, Term(2), accepted(3, Round(0)));
+  EXPECT_EQ(server.take<ReadIndexReply>(3).at(0).read_index, Index(3));
+}
+
+// The request may have been on its way since before another leader was elected.
+TEST(FollowerRead, ConfirmsNothingElse) {
+  Server server(Start{});
+  make_established_leader(server);
+  answer_heartbeat(server, {2, 3});
+  const Progress before = server.progress(3);
+  server.wait(1ms);
+  server.ask_to_read(1);
+  server.hear(3, Term(1), ReadIndexRequest{7});
+  EXPECT_EQ(server.confirmed_read(1), std::nullopt);
+  EXPECT_EQ(server.progress(3).last_heard, before.last_heard);
+  EXPECT_EQ(server.progress(3).rounds.led_at, before.rounds.led_at);
+  EXPECT_EQ(server.progress(3).rounds.promised_until, before.rounds.promised_until);
 }
 
 TEST(FollowerRead, IsConfirmedByTheLeadersAnswer) {

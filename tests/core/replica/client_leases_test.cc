@@ -297,6 +297,21 @@ TEST(ReplicaLeases, KeepAliveIsAnsweredOnlyByConfirmedLeader) {
   EXPECT_EQ(servers[1].store().revision(), servers[2].store().revision());
 }
 
+TEST(ReplicaLeases, DelayedForwardedKeepAliveConfirmsOnlyItself) {
+  Servers servers = with_leader();
+  const kv::LeaseId lease = grant(servers, 1, 10s);
+  keep_alive(servers, 3, lease);
+  const std::vector<raft::Message> delayed = servers[3].take_sent();
+  servers.cut_off(1);
+  servers.elect(2);
+  ASSERT_TRUE(servers[1].leads());
+  const RequestId later = keep_alive(servers, 1, lease);
+  servers[1].take_sent();
+  servers[1].hear(delayed.at(0));
+  EXPECT_EQ(servers[1].sent<raft::ForwardReply>().size(), 1U);
+  EXPECT_FALSE(servers[1].answered(later));
+}
+
 TEST(ReplicaLeases, NewLeaderRestartsFullTtl) {
   Servers servers = with_leader();
   const kv::LeaseId lease = grant(servers, 1, 2s);

@@ -162,5 +162,26 @@ TEST(ReplicaPace, ReleasesDelayedWritesWhenLeaderIsDeposed) {
   EXPECT_FALSE(servers[2].refused(next, Refusal::kOverloaded));
 }
 
+TEST(CommitNotices, ReachFollowerImmediatelyOnlyWhileItIsWatched) {
+  Servers servers = with_leader();
+  const auto applies_without_wait = [&](const std::string& key) {
+    servers[1].write(key);
+    servers.settle();
+    return version_of(servers[2], key) == 1;
+  };
+  EXPECT_FALSE(applies_without_wait("a"));
+  servers[2].step({Watched{true}});
+  EXPECT_TRUE(applies_without_wait("b"));
+  servers[2].step({Watched{false}});
+  EXPECT_FALSE(applies_without_wait("c"));
+}
+
+TEST(CommitNotices, LetFollowerGrantLockWithoutWait) {
+  Servers servers = with_leader();
+  const RequestId id = servers[2].ask(AcquireLock{.name = "job", .ttl = 10s}, 10s);
+  servers.settle();
+  EXPECT_TRUE(servers[2].answered(id));
+}
+
 }  // namespace
 }  // namespace anchor::replica_pace_test
