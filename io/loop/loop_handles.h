@@ -78,6 +78,8 @@ class Timer : OwnedHandle<uv_timer_t> {
   // Does the same, but counts from now.
   void start_from_now(Duration delay);
   void stop() { uv_timer_stop(handle()); }
+  // Returns the time from the beginning of the loop's turn to the next call; zero if that is due.
+  Duration due_in() const { return std::chrono::milliseconds(uv_timer_get_due_in(handle())); }
 
  private:
   static void fire(uv_timer_t* timer);

@@ -163,10 +163,14 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
 
   void returned(const proto::Peer::DeliverResults::Reader& results, Instant sent) {
     const Instant now = steady_instant();
-    Duration took = now - sent;
-    took -= Duration(std::min<std::uint64_t>(results.getWaitedUs(), took.count()));
-    link_.traffic_.round_trips.add(now, took);
-    link_.taken_in(took);
+    // After a long wait, the difference between the two clocks would look like a round trip.
+    constexpr std::uint64_t kLongestWaitUs = 10'000'000;
+    if (results.getWaitedUs() <= kLongestWaitUs) {
+      const Duration took = std::max(now - sent - Duration(results.getWaitedUs()), Duration());
+      link_.traffic_.round_trips.add(now, took);
+      link_.round_trips_.add(took);
+    }
+    link_.taken_in();
     // Replies count only from a process that may send messages over its own connection.
     if (PeerReception* from = reception()) from->take_in(results.getReplies());
   }
@@ -426,8 +430,7 @@ std::vector<Bytes> PeerLink::next_batch(std::size_t& batch_bytes) {
   return batch;
 }
 
-void PeerLink::taken_in(Duration round_trip) {
-  round_trips_.add(round_trip);
+void PeerLink::taken_in() {
   // The peer takes messages, so the back-off starts from its minimum again.
   backoff_ = context_.options.backoff_min;
   if (!queue_.empty()) mark_dirty();

@@ -59,7 +59,7 @@ class PeerLink final : private Flushable {
   bool reports() const { return first_ == nullptr && !context_.closing; }
   void failed(const std::string& reason);
   void disconnected();
-  void taken_in(Duration round_trip);
+  void taken_in();
   Duration next_backoff();
   bool return_reply(const Bytes& frame);
   std::size_t may_wait_below(const raft::MessageBody& body) const;

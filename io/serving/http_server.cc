@@ -87,7 +87,7 @@ HttpServer::HttpServer(uv_loop_t* loop, const HttpServerOptions& options, HttpHa
     server.flush();
   });
   uv_idle_init(loop_, &more_turns_);
-  sweep_timer_.start(kSweepInterval, kSweepInterval);
+  sweep_timer_.emplace(loop_, [this] { sweep(); }).start(kSweepInterval, kSweepInterval);
   shared_.rules = {.hosts = options_.hosts,
                    .closed_gateway = options_.closed_gateway,
                    .respond = std::bind_front(&HttpServer::respond, this)};
@@ -604,7 +604,7 @@ void HttpServer::close(std::function<void()> closed) {
   close_handle(prepare_);
   close_handle(check_);
   close_handle(more_turns_);
-  sweep_timer_.stop();
+  sweep_timer_.reset();
   for (auto& [id, connection] : connections_) close_connection(*connection);
   open_handles_.when_none_left(std::move(closed));
 }

@@ -170,7 +170,7 @@ class HttpServer final : public HttpResponder {
   uv_check_t check_{};
   // Active while connections wait for their turn, so that the loop does not wait.
   uv_idle_t more_turns_{};
-  Timer sweep_timer_{loop_, [this] { sweep(); }};
+  std::optional<Timer> sweep_timer_;  // until close(), since the loop may end before this object
   std::uint64_t sweep_count_ = 0;
   bool closing_ = false;
   std::uint16_t port_ = 0;

@@ -1,11 +1,15 @@
 #include "server/node/leader_changes.h"
 
+#include <utility>
 #include <variant>
 
 namespace anchor::server {
 
 void LeaderChanges::follow(const raft::Raft& raft, std::span<const raft::Event> events,
                            Instant now) {
+  const auto* follower = std::get_if<raft::Follower>(&raft.role());
+  const bool follows = follower != nullptr && follower->leader;
+  const auto heard = std::exchange(heard_, follows ? std::optional(follower->heard) : std::nullopt);
   if (events.empty() && raft.term() == last_.term) return;
   for (const raft::Event& event : events) {
     if (const auto* started = std::get_if<raft::TransferStarted>(&event))
@@ -22,7 +26,8 @@ void LeaderChanges::follow(const raft::Raft& raft, std::span<const raft::Event> 
                       .handed_over = handover_term_ != raft::Term() &&
                                      handover_term_ == raft.term() &&
                                      // The loss of the new leader is not part of the handover.
-                                     (raft.term() != last_.term || last_.leader.empty())};
+                                     (raft.term() != last_.term || last_.leader.empty()),
+                      .silence = heard && !leader ? now - *heard : Duration()};
   if (change.term == last_.term && change.leader == last_.leader &&
       change.campaigns == last_.campaigns)
     return;

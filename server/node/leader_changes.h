@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -18,6 +19,7 @@ class LeaderChanges {
     std::string leader{};  // empty: none is known
     bool campaigns = false;
     bool handed_over = false;
+    Duration silence{};  // of a leader that this server has just lost; otherwise zero
   };
 
   // A candidate says that the leader has asked it to campaign for this term.
@@ -31,6 +33,7 @@ class LeaderChanges {
 
  private:
   Change last_;
+  std::optional<Instant> heard_;  // the leader, if this server followed one after the last step
   std::vector<Change> untaken_;
   raft::Term handover_term_;  // zero: none
 };

@@ -251,7 +251,7 @@ void Node::arm_timer(Instant now) {
 
 void Node::tick() {
   const Instant now = boottime_now();
-  standstills_.tick(now);
+  standstills_.tick(now, tick_timer_.due_in());
   // The removal of this server was logged when it happened.
   if (!removed()) log_.report_no_leader(no_leader(), raft());
   clock_.tick();

@@ -14,11 +14,11 @@ class Standstills {
 
   explicit Standstills(Instant now) : due_(now + kTick) {}
 
-  // Call from a timer with the interval kTick.
-  void tick(Instant now) {
+  // Call from a timer with the interval kTick, whose next call is due after `next`.
+  void tick(Instant now, Duration next = kTick) {
     if (now - due_ >= 10ms) past_.push_back({due_, now});
     while (!past_.empty() && now - past_.front().ended > 60s) past_.pop_front();
-    due_ = now + kTick;
+    due_ = now + next;
   }
 
   // Returns the longest one that has ended since `from`. Both functions count a tick that is

@@ -44,6 +44,15 @@ std::string value_of(std::string key) {
   return key;
 }
 
+void read_by_lease(const Cluster& cluster, const std::stop_token& stop) {
+  std::vector<HttpClient> servers;
+  for (const auto& node : cluster.nodes()) servers.push_back(node->client());
+  for (std::size_t turn = 0; !stop.stop_requested(); ++turn) {
+    static_cast<void>(servers[turn % servers.size()].get("/kv/setting?consistency=lease"));
+    std::this_thread::sleep_for(10ms);
+  }
+}
+
 // Creates keys from any number of threads, and records the answers.
 class Writer {
  public:
@@ -175,8 +184,9 @@ void check_writes(const Node& server, const std::deque<Write>& writes) {
 }
 
 void measure(const std::vector<std::string>& arguments) {
-  require(arguments.size() >= 4, "expected DIRECTORY PROGRAM KILLS CLIENTS [SERVER_OPTION...]");
-  const std::vector<std::string> options(arguments.begin() + 4, arguments.end());
+  require(arguments.size() >= 5,
+          "expected DIRECTORY PROGRAM KILLS CLIENTS READERS [SERVER_OPTION...]");
+  const std::vector<std::string> options(arguments.begin() + 5, arguments.end());
   std::vector<Kill> kills(std::stoul(arguments[2]));
   require(!kills.empty(), "KILLS must be at least 1");
   Cluster cluster(arguments[0]);
@@ -191,6 +201,8 @@ void measure(const std::vector<std::string>& arguments) {
     clients[i] =
         std::jthread([&, i](const std::stop_token& stop) { writer.run(cluster, i, stop); });
   }
+  for (std::size_t i = std::stoul(arguments[4]); i > 0; --i)
+    clients.emplace_back([&](const std::stop_token& stop) { read_by_lease(cluster, stop); });
   for (Kill& kill : kills) kill = kill_leader(cluster, options, writer);
   clients.clear();
 

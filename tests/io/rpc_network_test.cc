@@ -19,6 +19,8 @@ using capnp::rpc::twoparty::Side;
 // The server's side is an RpcNetwork. The client's side uses the library's own functions.
 class RpcNetworkTest : public ConnectedStreams {
  protected:
+  ~RpcNetworkTest() noexcept override = default;
+
   void SetUp() override {
     ConnectedStreams::SetUp();
     network_.emplace(*server_, Side::SERVER,
@@ -94,7 +96,7 @@ TEST_F(RpcNetworkTest, SendsWhatTheLibraryWould) {
   for (const std::size_t size : kSizes) {
     const std::string text(size, 'x');
     const auto words = static_cast<unsigned>(size / sizeof(capnp::word) + 2);
-    const auto message = connection_->newOutgoingMessage(words);
+    auto message = connection_->newOutgoingMessage(words);
     message->getBody().setAs<capnp::Text>(text.c_str());
     message->send();
     const std::string expected = message_with(text, words);
@@ -103,7 +105,7 @@ TEST_F(RpcNetworkTest, SendsWhatTheLibraryWould) {
 }
 
 TEST_F(RpcNetworkTest, DoesNotSendWhatItWouldRefuse) {
-  const auto message = connection_->newOutgoingMessage(0);
+  auto message = connection_->newOutgoingMessage(0);
   message->getBody().initAs<capnp::Data>(2 << 20);
   EXPECT_THROW(message->send(), kj::Exception);
 }

@@ -40,7 +40,9 @@ void add_leader_changes(const ClusterPast& past, const Spans& led, const Spans& 
       continue;
     }
     const std::uint64_t timeout_ms = past.peak("election_timeout_ms", span.blurred());
-    span.from -= limited(timeout_ms);
+    // A leader whose process has ended is given up before the timeout.
+    const std::uint64_t silence_ms = past.peak("leader_silence_us", span.blurred()) / 1000;
+    span.from -= limited(silence_ms != 0 ? std::min(silence_ms, timeout_ms) : timeout_ms);
     const auto known = past.members.find(old);
     const bool removed =
         known != past.members.end() && known->second.membership.until < span.until + kRecovery;

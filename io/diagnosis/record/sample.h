@@ -44,6 +44,7 @@ inline constexpr auto kFigures = std::to_array<FigureRow>({
     {"oldest_sync_us"},  // that is still pending
     {"slowest_commit_us"},
     {"election_timeout_ms"},  // as configured
+    {"leader_silence_us"},    // when the server has lost its leader, since it had last heard it
     {"clock_ahead_ms"},       // of the majority's
     {"clock_behind_ms"},
     {"resident_bytes"},

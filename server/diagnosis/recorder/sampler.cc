@@ -118,6 +118,7 @@ void Sampler::set_node(Node& node) {
 
 void Sampler::start_timer() {
   ticked_ = boottime_now();
+  tick_due_ = ticked_ + Standstills::kTick;
   cpu_at_tick_ = cpu_time_of_thread();
   timer_.start(Standstills::kTick, Standstills::kTick);
 }
@@ -148,7 +149,7 @@ void Sampler::measure_loop(Instant now) {
   const Duration cpu = cpu_time_of_thread();
   const Duration used = cpu - std::exchange(cpu_at_tick_, cpu);
   const Duration gap = now - std::exchange(ticked_, now);
-  const Duration late = std::max(gap - Standstills::kTick, Duration());
+  const Duration late = std::max(now - std::exchange(tick_due_, now + timer_.due_in()), Duration());
   lateness_.add(late);
   current_["loop_cpu_us"] += figure_us(used);
   if (figure_us(late) <= current_["standstill_us"]) return;
@@ -166,6 +167,8 @@ void Sampler::follow_conditions(Instant now) {
   note_conditions(*node_, now, current_);
   for (const LeaderChanges::Change& change : node_->leader_changes().take()) {
     if (change.leader.empty()) current_["leaderless"] = 1;
+    current_["leader_silence_us"] =
+        std::max(current_["leader_silence_us"], figure_us(change.silence));
     if (change.leader == node_->raft().state().self.id.name()) current_["leads"] = 1;
     changes_.push_back({.time_ms = unix_ms_at(change.time),
                         .term = change.term.value(),

@@ -59,6 +59,7 @@ class Sampler {
   bool runs_ = false;
 
   Instant ticked_{};
+  Instant tick_due_{};
   Duration cpu_at_tick_{};
   io::DurationHistogram lateness_;
 
