@@ -61,8 +61,10 @@ void check_promise(const Node& leads, const raft::Progress& progress, const Node
   const bool has_stepped = state.now != Instant();  // no promise holds before the first step
   if (state.self != progress.peer || !has_stepped) return;
   constexpr Duration kRounding{2};
+  // The follower may take back whatever it does not know to have reported.
+  const Instant binds_until = std::min(state.promise.until, state.promise.reported_until);
   check(leads.clock.when(progress.rounds.promised_until, now) <=
-            follower.clock.when(state.promise.until, now) + kRounding,
+            follower.clock.when(binds_until, now) + kRounding,
         "promise-forgotten", [&] {
           return follower.id.name() + " made a longer promise to " + leads.id.name() +
                  " than it remembers";

@@ -125,6 +125,8 @@ Kill kill_leader(const Cluster& cluster, const std::vector<std::string>& options
   writer.wait_for_acknowledged(100);
   leader.start(options);
   require(cluster.wait_until_ready(), "not all servers became ready again");
+  // A server votes only an election timeout after its start, since it may have made a promise.
+  std::this_thread::sleep_for(1s);
   return {begin, gone};
 }
 

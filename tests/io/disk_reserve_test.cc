@@ -138,12 +138,11 @@ TEST_F(Reserve, IsNotRestoredInPlaceOfSnapshot) {
 
 // DiskWatch checks the disk for a loop.
 TEST_F(Reserve, WatchReportsChanges) {
-  uv_loop_t loop{};
-  uv_loop_init(&loop);
+  EventLoop loop;
   std::vector<bool> seen;
   {
     DiskWatch watch(
-        &loop, directory_.path(), kReserve,
+        loop.get(), directory_.path(), kReserve,
         {.next_snapshot = [] { return NextSnapshot(); },
          .changed = [&](const DiskRoomFound& found) { seen.push_back(found.short_of_disk); }});
     EXPECT_TRUE(seen.empty());
@@ -157,24 +156,22 @@ TEST_F(Reserve, WatchReportsChanges) {
     watch.follow();
     EXPECT_TRUE(watch.latest().short_of_disk);
     leave(2 * kReserve);
-    while (seen.size() < 2) uv_run(&loop, UV_RUN_ONCE);  // checks periodically
+    while (seen.size() < 2) uv_run(loop.get(), UV_RUN_ONCE);  // checks periodically
     EXPECT_FALSE(watch.latest().short_of_disk);
     bool closed = false;
     watch.close([&] { closed = true; });
-    uv_run(&loop, UV_RUN_DEFAULT);
+    loop.run();
     EXPECT_TRUE(closed);
   }
   EXPECT_EQ(seen, (std::vector<bool>{true, false}));
-  EXPECT_EQ(uv_loop_close(&loop), 0);
 }
 
 TEST_F(Reserve, WatchGivesSnapshotTheReserveButNotTheSpaceOfRunningWrites) {
-  uv_loop_t loop{};
-  uv_loop_init(&loop);
+  EventLoop loop;
   {
     NextSnapshot next;
     DiskWatch watch(
-        &loop, directory_.path(), kReserve,
+        loop.get(), directory_.path(), kReserve,
         {.next_snapshot = [&] { return next; }, .changed = [](const DiskRoomFound&) {}});
     leave(kReserve);
     next.bytes = kReserve;
@@ -186,9 +183,8 @@ TEST_F(Reserve, WatchGivesSnapshotTheReserveButNotTheSpaceOfRunningWrites) {
     EXPECT_EQ(room.free_bytes, 2 * kReserve);
     watch.write(kReserve, [&] { EXPECT_EQ(watch.make_room().free_bytes, kReserve); });
     watch.close([] {});
-    uv_run(&loop, UV_RUN_DEFAULT);
+    loop.run();
   }
-  EXPECT_EQ(uv_loop_close(&loop), 0);
 }
 
 TEST_F(Reserve, OfZeroBytesNeverReportsShortage) {

@@ -25,8 +25,8 @@ std::string what(const SimulationResult& result) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0xd34a408d087d6464, 0xcd79da33c40f4067,
-                                                    0x556815ea3bbaf660, 0xa8f67bf1818d9bf6,
+  constexpr std::array<std::uint64_t, 5> kHashes = {0x3ba24a1d54ed47ad, 0xb8c9c594a96928f4,
+                                                    0x718f8d3fb90f68fc, 0xba70e8c27a79ea06,
                                                     0xd04d865e9f263e5e};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;

@@ -239,16 +239,16 @@ TEST(ReadRound, GoesOnlyToTheFastestQuorum) {
   EXPECT_EQ(asked(server), (std::vector{3, 5}));
 }
 
+// Server 3 is the fastest, but makes a majority only of the outgoing voters.
 TEST(ReadRound, GoesToBothMajoritiesOfJointConfiguration) {
-  Configuration configuration = configuration_of(5);
-  configuration.voters = {id_of(1), id_of(2), id_of(3)};
-  configuration.outgoing_voters = {id_of(1), id_of(4), id_of(5)};
-  Server server(Start{.configuration = configuration});
+  Server server(Start{});
   make_established_leader(server);
+  answer_heartbeat(server, {3, 2});
+  ASSERT_TRUE(server.change(RemoveServer{id_of(3)}));
   ASSERT_TRUE(server.raft().configuration().joint());
-  answer_heartbeat(server, {3, 2, 5, 4});
+  server.take_sent();
   server.ask_to_read(1);
-  EXPECT_EQ(asked(server), (std::vector{3, 5}));
+  EXPECT_EQ(asked(server), std::vector{2});
 }
 
 TEST(ReadRound, GoesToAllWhenTheChosenFollowerIsLateAndThenAvoidsIt) {
@@ -314,10 +314,7 @@ TEST(FollowerRead, NeedsRoundIfTheyAreNoQuorum) {
   Configuration with_learner = configuration_of(4);
   with_learner.voters.pop_back();
   with_learner.learners = {id_of(4)};
-  Configuration joint = configuration_of(4);
-  joint.voters = {id_of(1), id_of(2), id_of(4)};
-  joint.outgoing_voters = {id_of(1), id_of(2), id_of(3)};
-  for (const Configuration& configuration : {configuration_of(5), with_learner, joint}) {
+  for (const Configuration& configuration : {configuration_of(5), with_learner}) {
     Server server(Start{.configuration = configuration});
     make_established_leader(server);
     server.hear(4, Term(1), ReadIndexRequest{7});
@@ -326,6 +323,16 @@ TEST(FollowerRead, NeedsRoundIfTheyAreNoQuorum) {
     for (const int follower : {2, 3}) server.hear(follower, Term(1), accepted(1, round));
     EXPECT_EQ(server.take<ReadIndexReply>(4).size(), 1U);
   }
+}
+
+TEST(FollowerRead, NeedsRoundIfTheyAreOnlyOneMajorityOfJointConfiguration) {
+  Server server(Start{});
+  make_established_leader(server);
+  ASSERT_TRUE(server.change(RemoveServer{id_of(3)}));
+  server.hear(3, Term(1), ReadIndexRequest{7});
+  EXPECT_TRUE(server.take<ReadIndexReply>(3).empty());
+  server.hear(2, Term(1), accepted(1, last_round(server)));
+  EXPECT_EQ(server.take<ReadIndexReply>(3).size(), 1U);
 }
 
 TEST(FollowerRead, WaitsUntilEntryOfLeadersTermIsCommitted) {

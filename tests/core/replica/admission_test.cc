@@ -165,6 +165,11 @@ TEST_F(Admission, DropsLeaseQueryOfClientThatHasLeftButNoRenewal) {
     const ClientRequest unsent{server.next_request(), server.now() + 10s, kv::LeaseQuery{lease}};
     server.step({unsent, ClientGone{unsent.id}});
     EXPECT_TRUE(server.refused(unsent.id, Refusal::kOverloaded));
+    // A follower's query waits for no round, so only a withdrawal in the same step stops it.
+    std::vector<Input> forwarded;
+    for (raft::Message& message : servers_[2].take_sent())
+      forwarded.emplace_back(PeerMessage{std::move(message)});
+    leader_.step(forwarded);
     servers_.settle();
     EXPECT_TRUE(server.refused(query, Refusal::kOverloaded));
     for (const RequestId id : {renewal, half_closed})

@@ -237,7 +237,8 @@ TEST(ReplicaReads, ByLeaseThroughFollowerNeedNoQuorum) {
 
 // The first read waits for a quorum, and does not delay the second, which needs none.
 TEST(ReplicaReads, ByLeaseDoNotWaitForLinearizableReads) {
-  Servers servers = with_leader();
+  Servers servers(5);
+  servers.elect(1);
   const RequestId slow = servers[2].read("a");
   servers[2].take_sent();
   const RequestId quick = ask(servers[2], {.of = "a", .consistency = Consistency::kLease});

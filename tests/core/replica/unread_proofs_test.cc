@@ -166,7 +166,7 @@ TEST(UnreadProof, AgeOfStaleReadCoversWriteThatDelayedReadIndexHasMissed) {
   lead_for(servers, 1, 2 * kBeat);
   servers[2].read("key");
   std::vector<raft::Message> delayed;
-  for (const int from : {2, 1, 3, 1}) delayed = hold_read_indexes(servers, from);
+  for (const int from : {2, 1}) delayed = hold_read_indexes(servers, from);
   ASSERT_EQ(delayed.size(), 1U);
   servers.cut_off(2);
   const RequestId write = servers[1].write("key", "new");
