@@ -69,8 +69,8 @@ interface Peer {
   # that the sender can limit the calls in flight.
   #
   # With `mayWait`, the receiver may keep the call open for any time, to return replies in it:
-  # those to AppendEntries, to requests for a read index and to forwarded requests. `waitedUs` is that
-  # time.
+  # those to AppendEntries, to requests for a read index and to forwarded requests. `waitedUs` is
+  # that time.
   deliver @0 (frames :List(Data), mayWait :Bool) -> (replies :List(Data), waitedUs :UInt64);
 
   # Returns the bodies of the receiver's /status, /members, /readyz and /events, and its own part

@@ -215,7 +215,12 @@ void Processes::stop(Node& node, const Crash& how) {
     state_.in_process(other, state_.setup.background.delay_most, [this, &node, &other] {
       if (!node.up()) state_.give(other, PeerUnreachable{node.id});
     });
-    transport_.refuse_later(other, node, [&node] { return !node.has_process(); });
+    transport_.refuse_later(other, node, [this, &node, &other] {
+      if (node.has_process()) return false;
+      // A message that was still on its way has counted as a new connection.
+      transport_.disconnect(node, other);
+      return true;
+    });
   }
   node.doom.reset();
   node.snapshot_work = false;

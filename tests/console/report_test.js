@@ -161,12 +161,12 @@ test('the report charts the latencies of many requests', async (context) => {
 });
 
 test('the report of try states its failover, and opens on all of it', async (context) => {
-  const question = ['try', '--kill', 'leader@3s', '--time', '7s', '--seeds', '1'];
+  const question = ['try', '--power-off', 'leader@3s', '--time', '7s', '--seeds', '1'];
   const { stdout } = await run(program('anchor-sim'), [...question, '--trace', TRACE]);
   const figure = /failover +([\d,]+) ms/.exec(stdout)?.[1] ?? assert.fail(stdout);
   const page = await openReportOf(context, [TRACE]);
   await shows(page, '#summary', new RegExp(`failover took ${figure} ms`));
-  const labels = [new RegExp(`^failover: ${figure} ms`), /^crashes/, /^leader, term [3-9]/];
+  const labels = [new RegExp(`^failover: ${figure} ms`), /^loses power/, /^leader, term [3-9]/];
   for (const label of [...labels, /^up to \d\d+$/, /^requests$/]) await labelOf(page, label);
   await assertLabelsApart(page);
 });

@@ -152,7 +152,7 @@ TEST(Lessons, ShorterLeasePreventsTheStaleRead) {
   const SimulationResult result = replay(trace, {.skipped = skipped});
   EXPECT_EQ(result.violation.value_or(Violation()).detail, "");
   EXPECT_EQ(result.writes, 2U);
-  EXPECT_EQ(result.reads, 0U);
+  EXPECT_EQ(result.reads, 1U) << "only the read before the cut is answered";
 }
 
 TEST(Lessons, ReportOfTheTraceTellsTheExperimentInWords) {

@@ -25,7 +25,7 @@ std::string what(const SimulationResult& result) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0x3ba24a1d54ed47ad, 0xb8c9c594a96928f4,
+  constexpr std::array<std::uint64_t, 5> kHashes = {0x1adfbb36f8629c06, 0xb8c9c594a96928f4,
                                                     0x718f8d3fb90f68fc, 0xba70e8c27a79ea06,
                                                     0xd04d865e9f263e5e};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
