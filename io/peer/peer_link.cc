@@ -164,7 +164,7 @@ class PeerLink::Connection final : private kj::TaskSet::ErrorHandler {
   void returned(const proto::Peer::DeliverResults::Reader& results, Instant sent) {
     const Instant now = steady_instant();
     // After a long wait, the difference between the two clocks would look like a round trip.
-    constexpr std::uint64_t kLongestWaitUs = 10'000'000;
+    constexpr std::uint64_t kLongestWaitUs = 500'000;
     if (results.getWaitedUs() <= kLongestWaitUs) {
       const Duration took = std::max(now - sent - Duration(results.getWaitedUs()), Duration());
       link_.traffic_.round_trips.add(now, took);

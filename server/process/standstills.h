@@ -12,12 +12,13 @@ class Standstills {
  public:
   static constexpr Duration kTick = 100ms;
 
-  explicit Standstills(Instant now) : due_(now + kTick) {}
+  explicit Standstills(Instant now) : ticked_(now), due_(now + kTick) {}
 
   // Call from a timer with the interval kTick, whose next call is due after `next`.
   void tick(Instant now, Duration next = kTick) {
-    if (now - due_ >= 10ms) past_.push_back({due_, now});
+    if (now - due_ >= 10ms) past_.push_back({ticked_, due_, now});
     while (!past_.empty() && now - past_.front().ended > 60s) past_.pop_front();
+    ticked_ = now;
     due_ = now + next;
   }
 
@@ -31,7 +32,7 @@ class Standstills {
   }
   // Returns for how much of this time the loop has probably turned.
   Duration running(Instant from, Instant until) const {
-    Duration left = until - from - Gap{due_, until}.within(from, until);
+    Duration left = until - from - Gap{ticked_, due_, until}.within(from, until);
     for (auto each = past_.rbegin(); each != past_.rend() && each->ended >= from; ++each)
       left -= each->within(from, until);
     return std::max(left, Duration());
@@ -39,16 +40,18 @@ class Standstills {
 
  private:
   struct Gap {
+    Instant ticked;  // the tick before
     Instant due;
     Instant ended;
 
-    // A standstill begins up to a tick before the timer is due.
+    // A standstill begins before the timer is due, but after the tick before.
     Duration within(Instant from, Instant until) const {
-      const Instant began = due - std::clamp(ended - due, Duration(), kTick);
+      const Instant began = due - std::clamp(ended - due, Duration(), due - ticked);
       return std::max(std::min(ended, until) - std::max(began, from), Duration());
     }
   };
 
+  Instant ticked_;
   Instant due_;
   std::deque<Gap> past_;
 };

@@ -180,6 +180,10 @@ TEST(IncidentRules, LinksHaveTwoEnds) {
 TEST(IncidentRules, MissingEvidenceIsNamed) {
   check({"no cause", "unknown", "no cause; disks, links and processors were normal"},
         [](Stage& s) { s.elect(2, 100); });
+  check({"a leader that is given up early", "unknown", "no writes for 0.4 s"}, [](Stage& s) {
+    s.elect(2, 100);
+    s.set(2, {100, 101}, "leader_silence_us", 100'000);
+  });
   check({"a follower's hiccup ends no leader", "unknown"}, [](Stage& s) {
     s.set(3, {100, 101}, "standstill_us", 300'000);
     s.elect(2, 100);
