@@ -35,7 +35,7 @@ void answer_by_lease(State& state, Leader& leader);
 //
 // With `retry` the round is also the heartbeat, which every member must get. Other rounds go only
 // to the followers that should complete a quorum first. That choice has no part in safety: a read
-// is confirmed by the answers that arrive, whoever was asked.
+// is confirmed by the answers that arrive, whichever followers were asked.
 void ask_for_reads(State& state, Leader& leader, bool retry);
 // Returns when to ask all followers, because the chosen ones have not answered; nullopt if no read
 // depends on that choice.

@@ -364,7 +364,7 @@ bool PeerLink::should_overtake(const raft::MessageBody& body, std::size_t frame_
 }
 
 // Returns up to how many bytes in flight a call with this message may wait for the reply. The next
-// heartbeat ends the wait of a leader's call. A follower's last call may wait for ever, and must
+// heartbeat ends the wait of a leader's call. A follower's last call may never return, and must
 // not make the connection look busy.
 std::size_t PeerLink::may_wait_below(const raft::MessageBody& body) const {
   const std::size_t most = context_.options.queue_bytes / 4;

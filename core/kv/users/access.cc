@@ -35,7 +35,13 @@ const User* Access::find_user(std::string_view name) const {
 
 const User* Access::find_user(UserId id) const {
   const auto found = tables_->by_id.find(id);
-  return found == tables_->by_id.end() ? nullptr : &*found->second;
+  return found == tables_->by_id.end() ? nullptr : found->second.user;
+}
+
+std::optional<std::uint64_t> Access::version_of(UserId id) const {
+  const auto found = tables_->by_id.find(id);
+  if (found == tables_->by_id.end()) return std::nullopt;
+  return found->second.version;
 }
 
 const User* Access::user_of(const Caller& caller) const {
@@ -75,7 +81,7 @@ bool Access::Tables::ranges_cover(const User& user, Right right, const KeyRange&
   if (keys.empty()) return true;
   std::string_view uncovered = keys.start;
   for (bool advanced = true; std::exchange(advanced, false);) {
-    for (const RoleKeys* role : keys_of_user.at(user.id)) {
+    for (const RoleKeys* role : by_id.at(user.id).keys) {
       const KeyRange* part = role->of(right).part_with(uncovered);
       if (part == nullptr) continue;
       if (!keys.ends_after(*part)) return true;
@@ -87,8 +93,8 @@ bool Access::Tables::ranges_cover(const User& user, Right right, const KeyRange&
 }
 
 const User* Access::Tables::oldest_root() const {
-  for (const auto& [id, user] : by_id) {
-    if (grants(*user, Right::kRoot)) return user;
+  for (const auto& [id, indexed] : by_id) {
+    if (grants(*indexed.user, Right::kRoot)) return indexed.user;
   }
   return nullptr;
 }
@@ -109,7 +115,7 @@ std::optional<Denied> Access::check(const Caller& caller, Right right, std::stri
   const User* user = user_of(caller);
   if (user == nullptr) return Denied();
   right = needed_by(caller, right);
-  for (const RoleKeys* role : tables_->keys_of_user.at(user->id)) {
+  for (const RoleKeys* role : tables_->by_id.at(user->id).keys) {
     if (role->of(right).part_with(key) != nullptr) return std::nullopt;
   }
   if (tables_->grants(*user, Right::kRoot)) return std::nullopt;
@@ -131,7 +137,7 @@ std::vector<KeyRange> Access::readable_parts(const Caller& caller, const KeyRang
   const User* user = user_of(caller);
   if (user == nullptr) return {};
   std::vector<KeyRange> granted;
-  for (const RoleKeys* role : tables_->keys_of_user.at(user->id)) {
+  for (const RoleKeys* role : tables_->by_id.at(user->id).keys) {
     for (const KeyRange& part : role->read.parts()) {
       if (part.overlaps(keys)) granted.push_back(part.within(keys));
     }

@@ -269,6 +269,9 @@ class Access {
   bool enabled() const { return tables_->enabled; }
   // Returns the number of changes so far.
   std::uint64_t version() const { return tables_->version; }
+  // Returns the version() at which this user or one of its roles last changed, or at which the
+  // state was restored; nullopt if there is no such user.
+  std::optional<std::uint64_t> version_of(UserId id) const;
   const ByName<User>& users() const { return tables_->users; }
   const ByName<Role>& roles() const { return tables_->roles; }
 
@@ -324,6 +327,13 @@ class Access {
 
     const RangeSet& of(Right right) const { return right == Right::kRead ? read : write; }
   };
+  struct IndexedUser {
+    const User* user;
+    // No user has a set of its own, because a change of a role would then merge the ranges of
+    // thousands of users.
+    std::vector<const RoleKeys*> keys{};
+    std::uint64_t version = 0;
+  };
   struct Tables {
     bool enabled = false;
     std::uint64_t version = 0;
@@ -332,12 +342,9 @@ class Access {
     ByName<User> users;
     ByName<Role> roles;
     // Indexes into `users`. Tokens are found by the first eight bytes of their hash.
-    std::map<UserId, const User*> by_id;
+    std::map<UserId, IndexedUser> by_id;
     std::map<std::uint64_t, const User*> by_token;
-    // For each role that has a record, and for the roles of each user. No user has a set of its
-    // own, because a change of a role would then merge the ranges of thousands of users.
-    ByName<RoleKeys> keys_of_role;
-    std::map<UserId, std::vector<const RoleKeys*>> keys_of_user;
+    ByName<RoleKeys> keys_of_role;  // for each role that has a record
     Tree records;
     std::uint64_t digest = 0;  // the sum of the records' hashes
 

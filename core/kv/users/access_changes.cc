@@ -252,8 +252,12 @@ class Access::Editor {
     return true;
   }
 
-  std::shared_ptr<const Tables> finish(std::uint64_t changes) && {
-    tables_.version += changes;
+  Edited apply(const ChangeAccess::Change& change) {
+    ++tables_.version;
+    return std::visit(*this, change);
+  }
+
+  std::shared_ptr<const Tables> finish() && {
     std::string value;
     append_number(value, tables_.version);
     append_number(value, tables_.last_number);
@@ -305,8 +309,8 @@ class Access::Editor {
     if (tables_.roles.size() > kMaxRoles) return over_limit("a cluster", kMaxRoles, "roles");
     tables_.keys_of_role[stored->name] =
         std::make_shared<const RoleKeys>(RoleKeys{RangeSet(stored->read), RangeSet(stored->write)});
-    for (const auto& [name, user] : tables_.users) {
-      if (std::ranges::binary_search(user->roles, stored->name)) index_keys(*user);
+    for (auto& [id, indexed] : tables_.by_id) {
+      if (std::ranges::binary_search(indexed.user->roles, stored->name)) refresh(indexed);
     }
     put_record(std::string(kRoleRecords) + stored->name, encode_role(*stored).view());
     return AccessChanged{stored->name};
@@ -340,17 +344,18 @@ class Access::Editor {
       if (tables_.by_token.emplace(prefix_of(token.hash), stored.get()).second) continue;
       return declined(Reason::kExists, "this token is already in use");
     }
-    index_keys(*stored);
+    refresh(tables_.by_id.at(stored->id));
     put_record(std::string(kUserRecords) + stored->name, encode_user(*stored).view());
     return AccessChanged{stored->name};
   }
 
-  void index_keys(const User& user) {
-    std::vector<const RoleKeys*>& keys = tables_.keys_of_user[user.id];
-    keys.clear();
-    for (const std::string& role : user.roles) {
+  // Call after each change of the user or of one of its roles.
+  void refresh(IndexedUser& indexed) const {
+    indexed.version = tables_.version;
+    indexed.keys.clear();
+    for (const std::string& role : indexed.user->roles) {
       const auto found = tables_.keys_of_role.find(role);
-      if (found != tables_.keys_of_role.end()) keys.push_back(found->second.get());
+      if (found != tables_.keys_of_role.end()) indexed.keys.push_back(found->second.get());
     }
   }
 
@@ -367,7 +372,6 @@ class Access::Editor {
     if (taken.empty()) return std::nullopt;
     const User& user = *taken.mapped();
     tables_.by_id.erase(user.id);
-    tables_.keys_of_user.erase(user.id);
     for (const Credential& token : user.tokens) tables_.by_token.erase(prefix_of(token.hash));
     erase_record(std::string(kUserRecords) + name);
     return user;
@@ -404,9 +408,9 @@ bool ChangeRefused::is_of_missing_user() const {
 std::expected<AccessChanged, ChangeRefused> Access::apply(const ChangeAccess& command,
                                                           const Caller& caller) {
   Editor editor(*this, command.as_etcd, caller);
-  Edited done = std::visit(editor, command.change);
+  Edited done = editor.apply(command.change);
   if (!done) return done;
-  auto changed = std::move(editor).finish(1);
+  auto changed = std::move(editor).finish();
   const bool needs_root = !command.as_etcd || enabled();
   if (needs_root && changed->oldest_root() == nullptr && tables_->oldest_root() != nullptr) {
     return declined(Reason::kLastRoot,
@@ -425,7 +429,7 @@ Result<Access> Access::restore(const std::vector<ItemRef>& records) {
   for (const ItemRef& record : records) {
     if (!editor.restore(*record)) return failure("a user or a role is invalid");
   }
-  access.tables_ = std::move(editor).finish(0);
+  access.tables_ = std::move(editor).finish();
   return access;
 }
 

@@ -112,9 +112,11 @@ void Watches::sweep_rights(const kv::Access& access, std::vector<WatchId>& due) 
 }
 
 std::optional<kv::Denied> Watches::check_rights(Watch& watch, const kv::Access& access) {
-  if (watch.checked_version == access.version()) return std::nullopt;
+  if (!access.enabled()) return std::nullopt;
+  const auto version = access.version_of(watch.caller.user);
+  if (version && version == watch.checked_version) return std::nullopt;
   auto denied = access.check(watch.caller, kv::Right::kRead, watch.keys.range());
-  if (!denied) watch.checked_version = access.version();
+  if (!denied) watch.checked_version = version;
   return denied;
 }
 

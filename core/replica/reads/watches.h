@@ -138,8 +138,8 @@ class Watches {
     // The value of `gaps_` that the fields above allow for. Call pass_gap() before using them.
     std::uint32_t gaps = 0;
     Caller caller{};
-    // The kv::Access::version() at which the caller last had the right to read the keys.
-    std::uint64_t checked_version = 0;
+    // The kv::Access::version_of() the caller when it last had the right to read the keys.
+    std::optional<std::uint64_t> checked_version{};
   };
   enum class Kind : std::uint8_t { kKey, kPrefix, kRange };
   // The watches of one key, of one prefix, or of the ranges whose keys begin with one prefix.

@@ -231,5 +231,53 @@ TEST(WatchRights, WatchEndsWhenItsCallerMayNotReadAllKeys) {
   EXPECT_EQ(watches.size(), 1U);
 }
 
+// Returns whether the change ends an idle watch of anna.
+bool ends_after(const kv::ChangeAccess::Change& change) {
+  kv::Store store = kv::with_users();
+  Watches watches;
+  const WatchId id = watches.open({"a", true}, {}, kAnna);
+  watches.notice(store);
+  EXPECT_TRUE(std::holds_alternative<Watches::Events>(watches.read(id, store, 1000)));
+  store.apply(kv::by(kAdmin, kv::ChangeAccess{change}));
+  return watches.notice(store) == std::vector{id} &&
+         std::holds_alternative<kv::Denied>(watches.read(id, store, 1000));
+}
+
+TEST(WatchRights, EachWayToLoseTheRightEndsWatch) {
+  EXPECT_TRUE(ends_after(kv::SetRole{{.name = "app"}}));
+  EXPECT_TRUE(ends_after(kv::RemoveRole{"app"}));
+  EXPECT_TRUE(ends_after(kv::ChangeUser{"anna", std::vector<std::string>()}));
+  EXPECT_TRUE(ends_after(kv::RevokeToken{"anna", kAnna.credential}));
+  EXPECT_FALSE(ends_after(kv::RemoveUser{"bert"}));
+}
+
+TEST(WatchRights, RightThatWasLostWithoutAccessControlEndsWatchLater) {
+  kv::Store store = kv::with_users();
+  store.apply(kv::by(kAdmin, kv::ChangeAccess{kv::SwitchAccess{false}}));
+  store.apply(kv::ChangeAccess{kv::SetRole{{.name = "app"}}});
+  Watches watches;
+  const WatchId id = watches.open({"a", true}, {}, kAnna);
+  watches.notice(store);
+  EXPECT_TRUE(std::holds_alternative<Watches::Events>(watches.read(id, store, 1000)));
+  store.apply(kv::by(kAdmin, kv::ChangeAccess{kv::SwitchAccess{true}}));
+  EXPECT_EQ(watches.notice(store), std::vector{id});
+}
+
+TEST(WatchRights, VersionOfUserFollowsOnlyItsOwnChangesAndRestores) {
+  kv::Access access = kv::with_users().access();
+  const auto before = access.version_of(kAnna.user);
+  ASSERT_TRUE(access.apply({kv::SetRole{{.name = "other"}}}));
+  ASSERT_TRUE(access.apply({kv::RemoveUser{"bert"}}));
+  EXPECT_EQ(access.version_of(kAnna.user), before);
+  EXPECT_EQ(access.version_of(kBert.user), std::nullopt);
+
+  std::vector<kv::ItemRef> records;
+  for (auto at = access.records().begin(); at.valid(); at.next()) records.emplace_back(at.item());
+  kv::Access restored = kv::Access::restore(records).value();
+  EXPECT_EQ(restored.version_of(kAnna.user), access.version());
+  ASSERT_TRUE(restored.apply({kv::SetRole{{.name = "app"}}}));
+  EXPECT_EQ(restored.version_of(kAnna.user), access.version() + 1);
+}
+
 }  // namespace
 }  // namespace anchor::replica_access_test
