@@ -172,10 +172,15 @@ struct Http2Session::Callbacks {
   static int write_data(nghttp2_session*, nghttp2_frame*, const std::uint8_t* head,
                         std::size_t size, nghttp2_data_source* source, void* self) {
     GrpcCall& call = *static_cast<GrpcCall*>(source->ptr);
-    of(self).output_.append(octets_as_text(head, kFrameHeadBytes),
-                            std::string_view(call.data).substr(call.data_sent, size));
+    Http2Session& http2 = of(self);
+    // An output that grew frame by frame would copy a large message once more. The margin is
+    // for the last frame, the heads and the trailers.
+    if (size < call.unsent_bytes())
+      http2.output_.reserve(std::min(call.unsent_bytes(), http2.limits_.output_bytes) + 2 * size);
+    http2.output_.append(octets_as_text(head, kFrameHeadBytes),
+                         std::string_view(call.data).substr(call.data_sent, size));
     call.data_sent += size;
-    of(self).events_.on_data_sent(call);
+    http2.events_.on_data_sent(call);
     return 0;
   }
 

@@ -21,6 +21,8 @@ class HttpOutput {
   void append(const Pieces&... pieces) {
     append_text(text_, pieces...);
   }
+  // Makes room for this much text in all.
+  void reserve(std::size_t bytes) { text_.reserve(bytes); }
   void append_value(kv::ItemRef item);
   // Keeps the text without copying it, if it is very large.
   void append_owned(std::string text);

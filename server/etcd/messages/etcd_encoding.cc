@@ -76,9 +76,16 @@ void append_json(std::string& json, const Message& element) {
   json += '}';
 }
 
-void append_binary(std::string& text, const Message& message) {
-  const bool written = message.AppendToString(&text);
-  ANCHOR_ASSERT(written, "a single message is smaller than 2 GiB");
+// Requires: `size_bytes` is what the message's ByteSizeLong() has just returned.
+void append_binary(std::string& text, const Message& message, std::size_t size_bytes) {
+  ANCHOR_ASSERT(size_bytes <= kResponseBytes, "a single message is smaller than 2 GiB");
+  // The few fields that follow a large message must not cause a copy of it.
+  constexpr std::size_t kFollowingBytes = 32;
+  const std::size_t begin = text.size();
+  text.resize_and_overwrite(begin + size_bytes + kFollowingBytes, [&](char* data, std::size_t) {
+    message.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(data + begin));
+    return begin + size_bytes;
+  });
 }
 
 void append_element(std::string& text, const Message& element, const Field& field, Form form,
@@ -86,8 +93,8 @@ void append_element(std::string& text, const Message& element, const Field& fiel
   if (form == Form::kJson) {
     append_json(text.append(after_element ? "," : ""), element);
   } else {
-    text += field_head(field.number, element.ByteSizeLong());
-    append_binary(text, element);
+    const std::size_t size_bytes = element.ByteSizeLong();
+    append_binary(text += field_head(field.number, size_bytes), element, size_bytes);
   }
 }
 
@@ -288,8 +295,9 @@ void Encoder::close_json() {
 
 void Encoder::add(const Message& fields) {
   if (form_ == Form::kGrpc) {
-    append_binary(text(), fields);
-    size_bytes_ += fields.GetCachedSize();
+    const std::size_t size_bytes = fields.ByteSizeLong();
+    append_binary(text(), fields, size_bytes);
+    size_bytes_ += size_bytes;
     return;
   }
   const std::string object = to_json(fields);

@@ -39,6 +39,17 @@ struct Field {
 // from the same place by itself. An element that is only measured gets ValuePart::kSize.
 using Elements = std::function<const Message*(ValuePart)>;
 
+// The message that such a function fills for each element. A copy is empty, because the last
+// element may have a large value, and is not needed again.
+template <typename Element>
+struct ElementBuffer {
+  ElementBuffer() = default;
+  ElementBuffer(const ElementBuffer& /*other*/) {}
+  ElementBuffer& operator=(const ElementBuffer&) = delete;
+
+  Element message;
+};
+
 // A response, ready to be sent. The elements of long lists are encoded only as the client reads
 // them, so a response needs little memory however large it is.
 class Encoded {

@@ -39,11 +39,11 @@ std::expected<Encoded, Status> encode_events(const pb::WatchResponse& head, Watc
   encoder.add(head);
   encoder.add_list(kEvents,
                    [events = std::move(events), previous,
-                    event = pb::Event()](ValuePart part) mutable -> const Message* {
+                    event = ElementBuffer<pb::Event>()](ValuePart part) mutable -> const Message* {
                      if (events.empty()) return nullptr;
-                     set_event(event, events.front(), previous, part);
+                     set_event(event.message, events.front(), previous, part);
                      events.pop_front();
-                     return &event;
+                     return &event.message;
                    });
   return encoder.finish();
 }

@@ -64,8 +64,8 @@ class KeyOrder {
     const kv::Item* item = left_ == 0 ? nullptr : next_item();
     if (item == nullptr) return nullptr;
     --left_;
-    set_key_value(element_, *item, keys_only_ ? ValuePart::kNothing : part);
-    return &element_;
+    set_key_value(element_.message, *item, keys_only_ ? ValuePart::kNothing : part);
+    return &element_.message;
   }
 
  private:
@@ -74,7 +74,7 @@ class KeyOrder {
   RevisionFilter filter_;
   std::size_t left_;
   bool keys_only_;
-  pb::KeyValue element_;
+  ElementBuffer<pb::KeyValue> element_;
 };
 
 // Requires: the target is a number.
@@ -115,14 +115,15 @@ struct SortedItems {
 bool add_sorted(Encoder& encoder, const Range& request, const kv::RangeView& view,
                 SortedCount& count) {
   const auto sorted = std::make_shared<const SortedItems>(view, request, count);
-  encoder.add_list(kKeyValues,
-                   [sorted, keys_only = request.keys_only(), at = std::size_t{0},
-                    element = pb::KeyValue()](ValuePart part) mutable -> const Message* {
-                     if (at == sorted->items.size()) return nullptr;
-                     set_key_value(element, *sorted->items[at++],
-                                   keys_only ? ValuePart::kNothing : part);
-                     return &element;
-                   });
+  encoder.add_list(
+      kKeyValues,
+      [sorted, keys_only = request.keys_only(), at = std::size_t{0},
+       element = ElementBuffer<pb::KeyValue>()](ValuePart part) mutable -> const Message* {
+        if (at == sorted->items.size()) return nullptr;
+        set_key_value(element.message, *sorted->items[at++],
+                      keys_only ? ValuePart::kNothing : part);
+        return &element.message;
+      });
   return sorted->more;
 }
 
