@@ -203,7 +203,7 @@ void handle_vote_reply(State& state, Role& role, const Message& message, const V
 void suspect_leader(State& state, Follower& follower) {
   if (follower.early_campaign || state.member_records.connected(*follower.leader) != nullptr)
     return;
-  shorten_promise(state, follower.heard);
+  shorten_promise(state, follower.leader->id, follower.heard);
   follower.early_campaign =
       std::max(state.now, state.promise.until) + wait_for_turn(state, follower.leader->id);
 }

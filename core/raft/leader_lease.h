@@ -22,9 +22,9 @@ void promise_to(State& state, const Peer& leader);
 // Returns the promise duration to report to the leader, and notes that it binds. The length of a
 // long promise is persisted in either case, so that the first lease read waits for no disk.
 Duration record_promise(State& state, bool may_be_short);
-// Ends the promise two heartbeat intervals after the leader was `heard`, or else as soon as all
-// that was reported is kept.
-void shorten_promise(State& state, Instant heard);
+// Ends the promise as soon as the leader has missed two heartbeats since it was `heard`, it has had
+// time to connect again, and all that was reported is kept.
+void shorten_promise(State& state, const ServerId& leader, Instant heard);
 // Call after a restart: earlier promises still hold, and may be as long as the longest one.
 void restore_promise(State& state);
 // Returns whether a promise to another leader forbids a vote for `candidate`.

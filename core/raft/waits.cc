@@ -46,6 +46,14 @@ Instant election_given_up(const State& state, Duration patience) {
   return std::max(state.now + wait + wait_for_votes(state), state.promise.until);
 }
 
+// The leader dials after a random pause, as this server did. TCP, TLS, the handshake and the first
+// message then take up to a round trip each.
+Duration wait_for_reconnection(const State& state, const ServerId& leader) {
+  const Measurements::Link* link = state.measurements.link(leader);
+  const Duration round_trip = link == nullptr ? Duration() : link->round_trip.peak(state.now);
+  return state.options.heartbeat_interval + 4 * round_trip;
+}
+
 // The random part also gives the others' promises time to end: they may have heard the leader last.
 Duration wait_for_turn(State& state, const ServerId& leader) {
   const Duration interval = state.options.heartbeat_interval;

@@ -54,6 +54,9 @@ Instant campaign_due(const State& state, Duration patience);
 // The same for a server whose term and vote have just become durable. It also waits for the disks
 // of a quorum, and twice as long after each failed election, up to eight configured timeouts.
 Instant election_given_up(const State& state, Duration patience);
+// Returns how long a living leader whose connections were reset may need to be heard again, from
+// when its host has refused a connection of this server.
+Duration wait_for_reconnection(const State& state, const ServerId& leader);
 // Returns how long this server lets other voters go first when `leader` seems dead. All notice that
 // together, so random waits would have to be long to avoid split votes. They take turns instead, in
 // the order of their ids, and a turn lasts until the requests for votes should have arrived.

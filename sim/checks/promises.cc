@@ -299,7 +299,8 @@ constexpr auto kPromises = std::to_array<Promise>({
      "3.4"},
     {"keeps-to-its-leader", "A server helped to depose a leader that it still heard",
      "A follower supports no other candidate for an election timeout after it has heard its "
-     "leader, or for two heartbeat intervals if the leader's process seems to have ended.",
+     "leader. If the leader's process seems to have ended, two heartbeat intervals suffice, of "
+     "which one must follow the refused connection.",
      "4.2.3"},
     {"commits-are-told", "A follower learned of a commit late, or more than once",
      "When all entries are committed, a leader immediately tells the followers whose clients wait "

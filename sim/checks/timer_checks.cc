@@ -93,7 +93,8 @@ void TimerChecks::follow_connections(const Node& node, const std::vector<Input>&
                     [&](const auto& each) { return each.second == ended->start; });
     } else if (const auto* refused = std::get_if<PeerRefused>(&input)) {
       const auto& leader = node.replica->raft().state().promise.leader;
-      if (leader && leader->id == refused->peer && !timers.connected.contains(*leader))
+      const bool is_first = !timers.following || timers.refused < timers.following->heard;
+      if (is_first && leader && leader->id == refused->peer && !timers.connected.contains(*leader))
         timers.refused = node.replica->raft().state().now;
     }
   }
@@ -102,8 +103,11 @@ void TimerChecks::follow_connections(const Node& node, const std::vector<Input>&
 Duration TimerChecks::loyalty_of(const Node& node) const {
   const raft::Options& options = node.replica->raft().state().options;
   const Timers& timers = timers_[node.number];
-  return timers.refused >= timers.following->heard ? kMissedHeartbeats * options.heartbeat_interval
-                                                   : options.election_timeout;
+  if (timers.refused < timers.following->heard) return options.election_timeout;
+  const Duration to_reconnect =
+      *timers.refused - timers.following->heard + options.heartbeat_interval;
+  return std::min(std::max(kMissedHeartbeats * options.heartbeat_interval, to_reconnect),
+                  options.election_timeout);
 }
 
 void TimerChecks::check_votes(const Node& node, const std::vector<Input>& inputs,

@@ -57,7 +57,8 @@ class TimerChecks final : public Witness {
     Elections elections{};
     std::optional<Following> following{};
     std::optional<Leading> leading{};
-    // The processes whose connections are open, and when another one's host has last refused one.
+    // The processes whose connections are open. And when the leader's host has refused one while
+    // its own was not: the first time since it was heard.
     std::map<raft::Peer, raft::ServerStart> connected{};
     std::optional<Instant> refused{};
   };

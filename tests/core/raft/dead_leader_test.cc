@@ -87,6 +87,31 @@ TEST(DeadLeader, IsReplacedAfterTwoMissedHeartbeats) {
   EXPECT_TRUE(server.take<RequestVote>(3).at(0).pre_vote);
 }
 
+// A firewall may reset the connections of a living leader, and reject only those that others open.
+TEST(DeadLeader, GetsTimeToConnectAgain) {
+  for (const Duration round_trip : {0ms, 30ms, 90ms}) {
+    SCOPED_TRACE(round_trip.count());
+    Server server(Start{.term = Term(1), .options = {.ping_interval = 1s}});
+    for (int sample = 0; sample < 2; ++sample) {
+      const auto& measured = server.raft().state().measurements;
+      for (const Instant before = measured.pinged(); measured.pinged() == before;)
+        server.wait_for_deadline();
+      const Instant pinged = server.now();
+      server.wait(round_trip);
+      server.hear(2, Term(1), Pong{pinged});
+    }
+    server.hear(2, Term(1), allowing_short_promise(1));
+    server.complete_writes();
+    const Duration silence = 2 * kInterval - 10ms;
+    server.wait(silence);
+    refuse(server, 2);
+    server.wait(std::min(kInterval + 4 * round_trip, kTimeout - silence) - 1us);
+    EXPECT_FALSE(grants_pre_vote(server, 3));
+    server.wait(1us);
+    EXPECT_TRUE(grants_pre_vote(server, 3));
+  }
+}
+
 TEST(DeadLeader, KeepsEveryPromiseThatWasReported) {
   Server server = make_follower(heartbeat(1));
   server.hear(2, Term(1), allowing_short_promise(2));
