@@ -19,6 +19,9 @@
 namespace anchor::io {
 namespace {
 
+// While this server writes. Other programs write to the disk too.
+constexpr Duration kOldestCheck = 100ms;
+
 // The reserve file is deleted when less than little() is free beside it, and created again when
 // room_for_reserve() is free without it. In between, nothing changes.
 std::uint64_t little(std::uint64_t reserve_bytes) {
@@ -126,18 +129,14 @@ DiskWatch::DiskWatch(uv_loop_t* loop, const std::string& directory, std::uint64_
       // The bytes written between two checks, with their overhead, must fit into the free space.
       looks_after_bytes_(reserve_bytes == 0 ? kNever : little(reserve_.bytes()) / 16),
       lane_(loop),
-      timer_(loop, [this] { look_in_lane(); }) {
+      timer_(loop, [this] { tick(); }) {
   if (reserve_bytes == 0) return;
   follow();
   found(reserve_.look(snapshot_));
-  // This keeps the status up to date while nothing is written.
-  constexpr Duration kIdleInterval = 1s;
-  timer_.start(kIdleInterval, kIdleInterval);
+  timer_.start(kOldestCheck, kOldestCheck);
 }
 
 void DiskWatch::write(std::uint64_t bytes, const std::function<void()>& work) {
-  // Other programs write to the disk too.
-  constexpr Duration kOldestCheck = 100ms;
   const auto now = std::chrono::steady_clock::now();
   const bool is_old = looks_after_bytes_ != kNever && now - looked_at_.load() >= kOldestCheck;
   writing_bytes_ += bytes;
@@ -167,7 +166,10 @@ void DiskWatch::follow() {
   if (room) found(*room);
 }
 
-void DiskWatch::look_in_lane() {
+// A snapshot is saved without write(). Otherwise the check only keeps the status up to date.
+void DiskWatch::tick() {
+  constexpr std::uint64_t kIdleTicks = 1s / kOldestCheck;
+  if (++ticks_ % kIdleTicks != 0 && !handlers_.next_snapshot().saving) return;
   follow();
   if (lane_.idle()) lane_.run([this] { look(); }, [this] { follow(); });
 }

@@ -106,7 +106,7 @@ class DiskWatch {
   void close(std::function<void()> closed);
 
  private:
-  void look_in_lane();
+  void tick();
   DiskRoomFound look();  // on another thread
   void found(const DiskRoomFound& found);
 
@@ -122,6 +122,7 @@ class DiskWatch {
   std::optional<DiskRoomFound> unreported_;
   WorkLane lane_;
   Timer timer_;
+  std::uint64_t ticks_ = 0;
   DiskRoomFound latest_;
 };
 

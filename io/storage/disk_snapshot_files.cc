@@ -50,16 +50,16 @@ Result<std::vector<RemovedFile>> SnapshotFiles::prune(std::span<const raft::LogP
   return removed;
 }
 
-Result<std::vector<RemovedFile>> SnapshotFiles::remove_unfinished() {
+Result<std::vector<RemovedFile>> SnapshotFiles::remove_unfinished(
+    std::uint64_t next_snapshot_bytes) {
   // More than a start needs for its files, and for the default reserve.
   constexpr std::uint64_t kAmpleBytes = 2ULL << 30;
   const auto volume = volume_of(path_);
+  const bool has_room = volume && volume->free >= kAmpleBytes + next_snapshot_bytes;
   const auto names = TRY(list());
   std::vector<RemovedFile> removed;
   for (const std::string& name : names) {
-    if (!storage::is_unfinished_snapshot(name) || !volume ||
-        volume->free < kAmpleBytes + size_bytes(name).value_or(0))
-      continue;
+    if (!has_room || !storage::is_unfinished_snapshot(name)) continue;
     if (auto held = RemovedFile::hold(path_of(name))) removed.push_back(*std::move(held));
   }
   TRY(storage::remove_unfinished_snapshots(*this));

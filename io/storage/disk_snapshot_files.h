@@ -48,8 +48,9 @@ class SnapshotFiles final : public storage::SnapshotFiles {
   // Removes snapshots as storage::prune_snapshots() does. Returns the large ones, whose space is
   // not free yet.
   Result<std::vector<RemovedFile>> prune(std::span<const raft::LogPosition> keep);
-  // Does the same for storage::remove_unfinished_snapshots(). On a full disk, it frees their space.
-  Result<std::vector<RemovedFile>> remove_unfinished();
+  // Does the same for storage::remove_unfinished_snapshots(). It frees their space now if the disk
+  // would otherwise have little room beside the next snapshot.
+  Result<std::vector<RemovedFile>> remove_unfinished(std::uint64_t next_snapshot_bytes);
 
   Result<std::vector<std::string>> list() override;
   Result<std::uint64_t> size_bytes(std::string_view name) override;

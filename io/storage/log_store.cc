@@ -134,7 +134,8 @@ Result<OpenedLogStore> LogStore::count_start(const DataDirectory& directory, Loa
   storage::RecoveredMember& member = loaded.recovered;
   Lmdb database = TRY(db::open_database(directory.path(), kDatabaseFile, Lmdb::Mode::kOpen));
   SnapshotFiles snapshots = TRY(SnapshotFiles::open(directory.path()));
-  std::vector<RemovedFile> unfinished = TRY(snapshots.remove_unfinished());
+  std::vector<RemovedFile> unfinished =
+      TRY(snapshots.remove_unfinished(member.store.snapshot_bytes()));
 
   // The previous process may have stopped in shrink().
   TRY(db::remove_new_database(directory.path()));

@@ -131,6 +131,12 @@ TEST_F(PrunedSnapshots, StayWholeUnderAnotherName) {
   EXPECT_EQ(std::filesystem::file_size(temporary_.path_of("backup")), kBytes);
 }
 
+TEST_F(PrunedSnapshots, UnfinishedOneIsFreedAtOnceIfTheNextNeedsItsSpace) {
+  std::filesystem::rename(path_of("3-1.snap"), path_of("3-1.snap.new"));
+  EXPECT_TRUE(files_.remove_unfinished(volume_of(temporary_.path())->free).value().empty());
+  EXPECT_EQ(files_.list(), (Names{"1-1.snap", "2-1.snap"}));
+}
+
 TEST_F(SnapshotFilesTest, CreateReplacesExistingFile) {
   SnapshotFiles files = open();
   for (const std::string_view text : {"a longer text", "text"}) {
