@@ -25,8 +25,8 @@ A cost is the CPU time of the servers and of anchorctl, as the median of the rep
 answer may cost more, so the table is sorted by the growth beyond that of the answer. Steps that
 concern all data come last; --rows 1000 shows all steps.
 
-It leaves out the commands that run until they are ended or ask no server, such as top, mirror and
-backup, and the hashing of passwords.`
+It leaves out the hashing of passwords, and the commands for continuous backups and stopped servers,
+which read all data. ./dev bench backup measures the former.`
 
 //go:embed growth_steps.txt
 var growthSteps string
@@ -86,7 +86,9 @@ func measureSteps(c *cluster) {
 	s := &sweep{cluster: c, address: c.leader().address, fields: map[string]string{}}
 	s.fill(c.number("times"))
 	s.fields["folder"] = c.path("folder")
+	s.fields["scratch"] = c.path("scratch")
 	check(os.Mkdir(s.fields["folder"], 0o777))
+	check(os.Mkdir(s.fields["scratch"], 0o777))
 	check(os.WriteFile(c.path("folder/file"), []byte("value"), 0o666))
 	for _, sequence := range strings.Split(growthSteps, "\n\n") {
 		if !strings.HasPrefix(sequence, "#") {
