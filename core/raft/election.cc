@@ -204,8 +204,10 @@ void suspect_leader(State& state, Follower& follower) {
   if (follower.early_campaign || state.member_records.connected(*follower.leader) != nullptr)
     return;
   shorten_promise(state, follower.leader->id, follower.heard);
+  // On a slow link, that wait outlasts every promise.
+  const Instant reconnected = state.now + wait_for_reconnection(state, follower.leader->id);
   follower.early_campaign =
-      std::max(state.now, state.promise.until) + wait_for_turn(state, follower.leader->id);
+      std::max(reconnected, state.promise.until) + wait_for_turn(state, follower.leader->id);
 }
 
 void campaign_early(State& state, Role& role) {

@@ -31,8 +31,8 @@ void handle_vote_reply(State& state, Role& role, const Message& message, const V
 // --- A leader whose process has ended -----------------------------------------------------------
 
 // The host of such a leader ends its connections, and refuses new ones. A follower that sees both,
-// and misses two heartbeats, need not wait for its election timeout. A refusal alone may come from
-// a firewall, and silence alone from a pause, so neither changes anything.
+// misses two heartbeats, and gets no message over a new connection either, need not wait for its
+// election timeout. A refusal alone may come from a firewall, and silence alone from a pause.
 //
 // A wrong suspicion is safe, because every reported promise is kept (leader_lease.h). It deposes no
 // leader either, unless a quorum shares it: the campaign begins with a pre-vote, and the leader's

@@ -22,8 +22,8 @@ void promise_to(State& state, const Peer& leader);
 // Returns the promise duration to report to the leader, and notes that it binds. The length of a
 // long promise is persisted in either case, so that the first lease read waits for no disk.
 Duration record_promise(State& state, bool may_be_short);
-// Ends the promise as soon as the leader has missed two heartbeats since it was `heard`, it has had
-// time to connect again, and all that was reported is kept.
+// Ends the promise earlier if before its end the leader has missed two heartbeats since it was
+// `heard`, it has had time to connect again, and all that was reported is kept.
 void shorten_promise(State& state, const ServerId& leader, Instant heard);
 // Call after a restart: earlier promises still hold, and may be as long as the longest one.
 void restore_promise(State& state);

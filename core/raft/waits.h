@@ -8,8 +8,8 @@ namespace anchor::raft {
 
 // How long a server waits for the others. The configured election timeout is the shortest wait.
 // Waits grow with the delays that the server measures, up to a bound, and shrink with them. A wait
-// only decides when a server gives up, so no guarantee depends on it: no promise follows a
-// measurement (leader_lease.h).
+// only decides when a server gives up, so no guarantee depends on it: no reported promise follows
+// a measurement (leader_lease.h).
 
 // --- Tuning -------------------------------------------------------------------------------------
 

@@ -35,8 +35,8 @@ struct PeerTransportOptions {
   Duration handshake_timeout = 2s;
   // Limit for a damaged member to receive an answer and ask its next question.
   Duration repair_timeout = 60s;
-  // Limits of the back-off between attempts to connect. The back-off doubles after each attempt,
-  // and the delay is drawn from its upper half.
+  // Limits of the back-off between attempts to connect, which doubles after each. The delay is
+  // drawn from its upper half. raft::wait_for_reconnection() allows for the minimum.
   Duration backoff_min = 50ms;
   Duration backoff_max = 1s;
   // Maximum size of a message. A connection that brings a larger one is cut off.

@@ -93,9 +93,8 @@ void TimerChecks::follow_connections(const Node& node, const std::vector<Input>&
                     [&](const auto& each) { return each.second == ended->start; });
     } else if (const auto* refused = std::get_if<PeerRefused>(&input)) {
       const auto& leader = node.replica->raft().state().promise.leader;
-      const bool is_first = !timers.following || timers.refused < timers.following->heard;
-      if (is_first && leader && leader->id == refused->peer && !timers.connected.contains(*leader))
-        timers.refused = node.replica->raft().state().now;
+      if (leader && leader->id == refused->peer && !timers.connected.contains(*leader))
+        timers.refusals.push_back(node.replica->raft().state().now);
     }
   }
 }
@@ -103,9 +102,9 @@ void TimerChecks::follow_connections(const Node& node, const std::vector<Input>&
 Duration TimerChecks::loyalty_of(const Node& node) const {
   const raft::Options& options = node.replica->raft().state().options;
   const Timers& timers = timers_[node.number];
-  if (timers.refused < timers.following->heard) return options.election_timeout;
-  const Duration to_reconnect =
-      *timers.refused - timers.following->heard + options.heartbeat_interval;
+  const auto refused = std::ranges::lower_bound(timers.refusals, timers.following->heard);
+  if (refused == timers.refusals.end()) return options.election_timeout;
+  const Duration to_reconnect = *refused - timers.following->heard + options.heartbeat_interval;
   return std::min(std::max(kMissedHeartbeats * options.heartbeat_interval, to_reconnect),
                   options.election_timeout);
 }

@@ -57,10 +57,9 @@ class TimerChecks final : public Witness {
     Elections elections{};
     std::optional<Following> following{};
     std::optional<Leading> leading{};
-    // The processes whose connections are open. And when the leader's host has refused one while
-    // its own was not: the first time since it was heard.
+    // The processes whose connections are open, and when another one's host has refused one.
     std::map<raft::Peer, raft::ServerStart> connected{};
-    std::optional<Instant> refused{};
+    std::vector<Instant> refusals{};
   };
 
   void follow_connections(const Node& node, const std::vector<Input>& inputs);

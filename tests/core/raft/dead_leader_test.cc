@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/raft/waits.h"
 #include "tests/core/raft/votes.h"
 
 // The election after a leader's process has ended, and the short promises that allow it.
@@ -87,28 +88,42 @@ TEST(DeadLeader, IsReplacedAfterTwoMissedHeartbeats) {
   EXPECT_TRUE(server.take<RequestVote>(3).at(0).pre_vote);
 }
 
+constexpr Duration kSilence = 2 * kInterval - 10ms;
+
+// Returns a follower that knows this round trip to its leader, and was just refused by its host.
+Server make_refused_follower(Duration round_trip) {
+  Server server(Start{.term = Term(1), .options = {.ping_interval = 1s}});
+  for (int sample = 0; sample < 2; ++sample) {
+    const auto& measured = server.raft().state().measurements;
+    for (const Instant before = measured.pinged(); measured.pinged() == before;)
+      server.wait_for_deadline();
+    const Instant pinged = server.now();
+    server.wait(round_trip);
+    server.hear(2, Term(1), Pong{pinged});
+  }
+  AppendEntries request = allowing_short_promise(1);
+  request.timeout = timeout_for(Options{}, round_trip);
+  server.hear(2, Term(1), request);
+  server.complete_writes();
+  server.wait(kSilence);
+  refuse(server, 2);
+  return server;
+}
+
 // A firewall may reset the connections of a living leader, and reject only those that others open.
 TEST(DeadLeader, GetsTimeToConnectAgain) {
-  for (const Duration round_trip : {0ms, 30ms, 90ms}) {
+  for (const Duration round_trip : {0ms, 30ms, 100ms}) {
     SCOPED_TRACE(round_trip.count());
-    Server server(Start{.term = Term(1), .options = {.ping_interval = 1s}});
-    for (int sample = 0; sample < 2; ++sample) {
-      const auto& measured = server.raft().state().measurements;
-      for (const Instant before = measured.pinged(); measured.pinged() == before;)
-        server.wait_for_deadline();
-      const Instant pinged = server.now();
-      server.wait(round_trip);
-      server.hear(2, Term(1), Pong{pinged});
-    }
-    server.hear(2, Term(1), allowing_short_promise(1));
-    server.complete_writes();
-    const Duration silence = 2 * kInterval - 10ms;
-    server.wait(silence);
-    refuse(server, 2);
-    server.wait(std::min(kInterval + 4 * round_trip, kTimeout - silence) - 1us);
-    EXPECT_FALSE(grants_pre_vote(server, 3));
-    server.wait(1us);
-    EXPECT_TRUE(grants_pre_vote(server, 3));
+    const Duration to_connect = kInterval + 4 * round_trip;
+    Server voter = make_refused_follower(round_trip);
+    voter.wait(std::min(to_connect, kTimeout - kSilence) - 1us);
+    EXPECT_FALSE(grants_pre_vote(voter, 3));
+    voter.wait(1us);
+    EXPECT_TRUE(grants_pre_vote(voter, 3));
+
+    Server candidate = make_refused_follower(round_trip);
+    EXPECT_GE(time_to_campaign(candidate),
+              std::min(to_connect, timeout_for(Options{}, round_trip) - kSilence));
   }
 }
 
