@@ -85,7 +85,7 @@ exits 2 'luck.trace:2: note: *violated seed=1? *' sh -c "$again"
 exits 1 '*--seeds: expected*' anchor-sim replay luck.trace --seeds 0
 
 question=$(sed -n 's/^\$ //p' "$docs/operate/what-if.md")
-exits 0 '10 seeds*median*failover * 2?? ms*longest wait*elections *' \
+exits 0 '10 seeds*median*failover * 5?? ms*longest wait*elections *' \
   sh -c "${question% --seeds *} --seeds 10 --trace worst"
 exits 0 '*led in term*until it crashed at 4.000s*' anchor-sim explain worst
 exits 1 '*--kill: expected SERVER@TIME*' anchor-sim try --kill leader

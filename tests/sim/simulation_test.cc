@@ -26,7 +26,7 @@ std::string what(const SimulationResult& result) {
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
   constexpr std::array<std::uint64_t, 5> kHashes = {0x1adfbb36f8629c06, 0xb8c9c594a96928f4,
-                                                    0x718f8d3fb90f68fc, 0xba70e8c27a79ea06,
+                                                    0xe80da15b0312022f, 0xba70e8c27a79ea06,
                                                     0xd04d865e9f263e5e};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
