@@ -155,7 +155,8 @@ bool Disturbances::is_sound(const Node& node) const {
   const raft::Raft& raft = replica.raft();
   const raft::State& state = raft.state();
   const bool has_fault = node.starved || node.stopping || node.slow_disk != Duration() ||
-                         node.sync || node.room != Room::kAmple || node.damaged ||
+                         node.sync || world_.now() < node.slowed_until ||
+                         node.room != Room::kAmple || node.damaged ||
                          node.memory.room() != MemoryRoom::kAmple || node.needs_repair() ||
                          state.writes.busy_since(state.now - 4 * write_most_ - 1ms);
   // One command may take any number of slices. After a Calm, they take no time.

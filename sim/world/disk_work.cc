@@ -23,7 +23,7 @@ bool waits_for_files(Node& node) {
 
 }  // namespace
 
-Duration DiskWork::latency(const Node& node, Stream stream, DiskEffort effort) {
+Duration DiskWork::latency(Node& node, Stream stream, DiskEffort effort) {
   const Background& background = state_.setup.background;
   Duration least = background.disk_least;
   Duration most = state_.calms > 0 ? least : background.disk_most;
@@ -39,6 +39,8 @@ Duration DiskWork::latency(const Node& node, Stream stream, DiskEffort effort) {
   if (const std::uint64_t rate = background.disk_bytes_per_second; rate != 0 && state_.calms == 0)
     time += Duration(static_cast<Duration::rep>(effort.bytes * 1'000'000 / rate));
   state_.disks_busy_until = std::max(state_.disks_busy_until, state_.now() + time);
+  if (node.sync || node.slow_disk != Duration())
+    node.slowed_until = std::max(node.slowed_until, state_.now() + time);
   return time;
 }
 

@@ -17,7 +17,7 @@ class DiskWork {
 
  private:
   // Returns the time for this effort. Unless syncs are counted, every operation takes one.
-  Duration latency(const Node& node, Stream stream, DiskEffort effort);
+  Duration latency(Node& node, Stream stream, DiskEffort effort);
   bool fails(std::uint32_t ppm, Stream stream, const Node& node);
   void begin_write(Node& node);
   void finish_write(Node& node);

@@ -122,6 +122,8 @@ struct Node {
   Duration slow_disk{};
   // The average time of a sync, if it is not the background's.
   std::optional<Duration> sync{};
+  // When the last operation ends that either of these has slowed down, which may outlast them.
+  Instant slowed_until{};
   std::optional<Starve> starved{};
   Room room = Room::kAmple;
   MemoryUse memory{};
