@@ -203,9 +203,9 @@ void handle_vote_reply(State& state, Role& role, const Message& message, const V
 void suspect_leader(State& state, Follower& follower) {
   if (follower.early_campaign || state.member_records.connected(*follower.leader) != nullptr)
     return;
-  shorten_promise(state, follower.leader->id, follower.heard);
-  // On a slow link, that wait outlasts every promise.
+  // On a slow link, this wait outlasts every promise.
   const Instant reconnected = state.now + wait_for_reconnection(state, follower.leader->id);
+  shorten_promise(state, follower.heard, reconnected);
   follower.early_campaign =
       std::max(reconnected, state.promise.until) + wait_for_turn(state, follower.leader->id);
 }

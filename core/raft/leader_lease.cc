@@ -46,9 +46,8 @@ Duration record_promise(State& state, bool may_be_short) {
   return reported;
 }
 
-void shorten_promise(State& state, const ServerId& leader, Instant heard) {
+void shorten_promise(State& state, Instant heard, Instant reconnected) {
   const Instant missed = heard + kShortPromise * state.options.heartbeat_interval;
-  const Instant reconnected = state.now + wait_for_reconnection(state, leader);
   const Instant given_up = std::min(state.promise.until, std::max(missed, reconnected));
   state.promise.until = std::max(state.promise.reported_until, given_up);
 }

@@ -23,8 +23,8 @@ void promise_to(State& state, const Peer& leader);
 // long promise is persisted in either case, so that the first lease read waits for no disk.
 Duration record_promise(State& state, bool may_be_short);
 // Ends the promise earlier if before its end the leader has missed two heartbeats since it was
-// `heard`, it has had time to connect again, and all that was reported is kept.
-void shorten_promise(State& state, const ServerId& leader, Instant heard);
+// `heard`, a living one would have `reconnected`, and all that was reported is kept.
+void shorten_promise(State& state, Instant heard, Instant reconnected);
 // Call after a restart: earlier promises still hold, and may be as long as the longest one.
 void restore_promise(State& state);
 // Returns whether a promise to another leader forbids a vote for `candidate`.

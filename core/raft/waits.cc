@@ -49,10 +49,9 @@ Instant election_given_up(const State& state, Duration patience) {
 // The leader dials after a random pause, as this server did. TCP, TLS, the handshake and the first
 // message then take up to a round trip each.
 Duration wait_for_reconnection(const State& state, const ServerId& leader) {
-  constexpr Duration kLongestPause = 50ms;  // PeerTransportOptions::backoff_min
   const Measurements::Link* link = state.measurements.link(leader);
   const Duration round_trip = link == nullptr ? Duration() : link->round_trip.peak(state.now);
-  return std::max(state.options.heartbeat_interval, kLongestPause) + 4 * round_trip;
+  return std::max(state.options.heartbeat_interval, kFirstRedialPause) + 4 * round_trip;
 }
 
 // The random part also gives the others' promises time to end: they may have heard the leader last.

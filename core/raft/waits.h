@@ -13,6 +13,8 @@ namespace anchor::raft {
 
 // --- Tuning -------------------------------------------------------------------------------------
 
+// The longest pause before a server dials a peer again whose connection has ended.
+inline constexpr Duration kFirstRedialPause = 50ms;
 // The bounds of an election timeout, and of what slow disks add to it. A longer configured timeout
 // still applies.
 inline constexpr Duration kLongestTimeout = 5s;

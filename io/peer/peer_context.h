@@ -15,6 +15,7 @@
 #include "core/discovery/standing.h"
 #include "core/raft/types/message.h"
 #include "core/raft/upkeep/member_records.h"
+#include "core/raft/waits.h"
 #include "core/repair/repair_messages.h"
 #include "io/loop/uv_support.h"
 #include "io/meters/recent_peaks.h"
@@ -36,8 +37,8 @@ struct PeerTransportOptions {
   // Limit for a damaged member to receive an answer and ask its next question.
   Duration repair_timeout = 60s;
   // Limits of the back-off between attempts to connect, which doubles after each. The delay is
-  // drawn from its upper half. raft::wait_for_reconnection() allows for the minimum.
-  Duration backoff_min = 50ms;
+  // drawn from its upper half.
+  Duration backoff_min = raft::kFirstRedialPause;
   Duration backoff_max = 1s;
   // Maximum size of a message. A connection that brings a larger one is cut off.
   std::size_t frame_bytes = 8 << 20;

@@ -127,6 +127,16 @@ TEST(DeadLeader, GetsTimeToConnectAgain) {
   }
 }
 
+TEST(DeadLeader, GetsTimeToDialAlsoWithShortHeartbeatInterval) {
+  Server voter = make_follower(allowing_short_promise(1),
+                               {.term = Term(1), .options = {.heartbeat_interval = 10ms}});
+  refuse(voter, 2);
+  voter.wait(kFirstRedialPause - 1us);
+  EXPECT_FALSE(grants_pre_vote(voter, 3));
+  voter.wait(1us);
+  EXPECT_TRUE(grants_pre_vote(voter, 3));
+}
+
 TEST(DeadLeader, KeepsEveryPromiseThatWasReported) {
   Server server = make_follower(heartbeat(1));
   server.hear(2, Term(1), allowing_short_promise(2));
