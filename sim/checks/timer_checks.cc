@@ -85,6 +85,8 @@ void TimerChecks::stepped(const Node& node, const std::vector<Input>& inputs,
 
 void TimerChecks::follow_connections(const Node& node, const std::vector<Input>& inputs) {
   Timers& timers = timers_[node.number];
+  if (timers.following)
+    std::erase_if(timers.refusals, [&](Instant at) { return at < timers.following->heard; });
   for (const Input& input : inputs) {
     if (const auto* opened = std::get_if<PeerConnected>(&input)) {
       timers.connected[opened->start.peer] = opened->start;

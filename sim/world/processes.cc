@@ -224,6 +224,7 @@ void Processes::stop(Node& node, const Crash& how) {
   }
   node.doom.reset();
   node.snapshot_work = false;
+  node.slowed_until = {};
   node.memory = {};
   node.replica.reset();
   node.paused = false;
