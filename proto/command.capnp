@@ -56,6 +56,9 @@ struct Command {
     # Feature level 8:
     changePrefixes @35 :ChangePrefixes;
     dropHistory @36 :UInt64;
+    setPrefixQuota @37 :PrefixQuota;
+    setUserQuota @38 :UserQuota;
+    revokeLeasesOf @39 :UInt64;  # the id of their owner
   }
   session @13 :SessionWrite;  # null: none
   caller @22 :Caller;  # null: anonymous
@@ -118,6 +121,8 @@ struct LeaseAnswer {
       remainingUs @2 :UInt64;
       keys @3 :List(Data);
       moreKeys @4 :Bool;
+      owner @5 :UInt64;
+      ownerName @6 :Data;
     }
   }
 }
@@ -237,6 +242,36 @@ struct ChangePrefixes {
   removed @2 :List(Data);
 }
 
+struct Limit {
+  most @0 :UInt64;  # the largest number: unlimited
+}
+
+# In both quotas, a limit that is null stays as it is.
+struct PrefixQuota {
+  prefix @0 :Data;
+  bytes @1 :Limit;
+  keys @2 :Limit;
+}
+
+struct UserQuota {
+  user @0 :Data;
+  leases @1 :Limit;
+  sessions @2 :Limit;
+}
+
+struct QuotaExceeded {
+  resource @0 :UInt8;
+  subject @1 :Data;
+  used @2 :UInt64;
+  limit @3 :UInt64;
+}
+
+struct LeasesRevoked {
+  revision @0 :UInt64;
+  count @1 :UInt64;
+  deleted @2 :UInt64;
+}
+
 struct Dictionary {
   number @0 :UInt64;
   bytes @1 :Data;
@@ -327,6 +362,12 @@ struct CommandResult {
     unmet @42 :UInt8;
     compressionChanged @43 :UInt64;
     dictionaryDropped @44 :Void;
+    # Feature level 8:
+    quotaSet @45 :Void;
+    quotaExceeded @46 :QuotaExceeded;
+    leasesRevoked @47 :LeasesRevoked;
+    leasesReserved @48 :Void;
+    sessionsReserved @49 :Void;
   }
 }
 

@@ -1,7 +1,7 @@
 @0xddfb4dbf3c75f791;
 # Snapshot files: one frame for the header, one for each block, one for the footer. The block with
 # the rules of compression comes first, then those of dictionaries, of items, of changes, of leases,
-# of sessions, of users and roles, of logins, and the compaction.
+# of sessions, of users and roles, of logins, the compaction, and the quotas.
 
 using Cxx = import "/capnp/c++.capnp";
 $Cxx.namespace("anchor::proto");
@@ -54,7 +54,13 @@ struct SnapshotBlock {
     dictionary @10 :Command.Dictionary;
     itemRecords @11 :Data;
     undoRecords @12 :Data;
+    quotas @13 :Quotas;  # feature level 8
   }
+}
+
+struct Quotas {
+  ofPrefixes @0 :List(Command.PrefixQuota);
+  ofUsers @1 :List(Command.UserQuota);
 }
 
 struct CompressionRules {

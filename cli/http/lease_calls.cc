@@ -22,11 +22,15 @@ HttpRequestOut lease_revocation(std::uint64_t lease) {
 }
 
 std::expected<Json, Failure> acquire_lock(Client& client, const LockQuery& query) {
+  std::vector<std::string> headers;
+  if (!query.text.empty())
+    headers.push_back("Anchor-Lock-Text: " + io::percent_encoded(query.text));
   const auto ask = [&](Duration wait) {
     Target target("/lock/" + io::percent_encoded(query.name));
     target.add("ttl", in_one_unit(query.ttl));
     return ask_json(client, {.method = io::HttpMethod::kPost,
                              .target = target.text(),
+                             .headers = headers,
                              .harmless_twice = true,
                              .wait = wait,
                              .stop = query.stop});

@@ -22,6 +22,7 @@ struct LockQuery {
   Duration wait{};
   std::function<void()> waiting{};  // called when the wait begins; may be empty
   std::stop_token stop{};
+  std::string text{};  // for those who may read the lock's keys
 };
 
 // Waits for a lock. Returns an object with "token" and "lease".

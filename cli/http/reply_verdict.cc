@@ -66,6 +66,8 @@ std::string hint_for_missing(const HttpRequestOut& request) {
   if (target.starts_with("/lease") || (of_keys && request.writes())) {
     return "'anchorctl lease list' shows the leases";
   }
+  if (target.starts_with("/quotas"))
+    return "'anchorctl quota list' and 'anchorctl user list' show what exists";
   if (target.starts_with("/auth"))
     return "'anchorctl user list' and 'anchorctl role list' show what exists";
   if (of_keys) return "'anchorctl ls' lists the keys";
@@ -94,6 +96,7 @@ std::string hint_for_unknown(std::string_view target) {
       {"/auth/roles", "'anchorctl role list' shows the roles; it is safe to repeat the change"},
       {"/auth", "'anchorctl auth status' shows the state; it is safe to repeat the change"},
       {"/settings", "'anchorctl settings' shows the settings; it is safe to repeat the change"},
+      {"/quotas", "'anchorctl quota list' shows the quotas; it is safe to repeat the change"},
       {"/transfer", "'anchorctl status' shows the leader; it is safe to repeat the transfer"},
       {"/",
        "the change may or may not be made; 'anchorctl member list' shows the members, and it is "
@@ -122,6 +125,7 @@ std::string hint_for(const ServerError& error, int status) {
     return "deletes still work; 'anchorctl cluster health' names the servers whose disks are "
            "nearly full, and 'anchorctl settings' shows the quota";
   }
+  if (error.code == "quota_exceeded") return "'anchorctl quota list' shows your quotas";
   if (error.code == "already_exists")
     return "'anchorctl user set' changes a user, and 'anchorctl user token' adds a token";
   if (error.code == "insecure_peers")

@@ -16,9 +16,10 @@ constexpr std::string_view kAllLines = "lock/";
 // Returns the held locks whose keys begin with `prefix`, which must not select only a part of a
 // lock's waiting line.
 std::expected<std::vector<HeldLock>, Failure> held_locks_in(Client& client,
-                                                            const std::string& prefix) {
+                                                            const std::string& prefix,
+                                                            bool with_texts) {
   std::map<std::string, HeldLock, std::less<>> locks;
-  KeyPages pages(client, {.prefix = prefix, .keys_only = true});
+  KeyPages pages(client, {.prefix = prefix, .keys_only = !with_texts});
   while (true) {
     const auto page = TRY(pages.next());
     if (!page) break;
@@ -38,6 +39,8 @@ std::expected<std::vector<HeldLock>, Failure> held_locks_in(Client& client,
               .token = token,
               .lease = lease,
               .waiting = lock.waiting};
+      if (with_texts)
+        lock.text = TRY(bytes_in(item, "value", "encoding")).substr(0, Locks::kTextBytes);
     }
   }
   std::vector<HeldLock> found;
@@ -59,13 +62,13 @@ std::string lines_of(const Written& written) {
 }  // namespace
 
 std::expected<std::vector<HeldLock>, Failure> held_locks(Client& client) {
-  return held_locks_in(client, std::string(kAllLines));
+  return held_locks_in(client, std::string(kAllLines), /*with_texts=*/true);
 }
 
 std::expected<bool, Failure> warn_of_broken_locks(const Written& written, const Context& context) {
   const std::string lines = lines_of(written);
   if (lines.empty()) return false;
-  const auto locks = held_locks_in(context.client, lines);
+  const auto locks = held_locks_in(context.client, lines, /*with_texts=*/false);
   // A user may have the right to write keys without the right to read them.
   if (!locks && locks.error().forbidden()) return false;
   if (!locks) return std::unexpected(locks.error());

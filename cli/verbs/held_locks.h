@@ -17,6 +17,7 @@ struct HeldLock {
   std::uint64_t token = 0;
   std::uint64_t lease = 0;
   std::uint64_t waiting = 0;
+  std::string text{};  // of the holder
 };
 
 // Returns all held locks, ordered by name.

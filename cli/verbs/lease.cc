@@ -1,14 +1,17 @@
 #include <chrono>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "cli/command/connection_options.h"
+#include "cli/command/input.h"
 #include "cli/http/answer.h"
 #include "cli/http/client.h"
 #include "cli/http/http_exchange.h"
 #include "cli/http/lease_calls.h"
 #include "cli/http/lease_keeper.h"
 #include "cli/verbs/incomplete_results.h"
+#include "cli/verbs/owners.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "core/kv/types/limits.h"
@@ -58,17 +61,67 @@ struct GrantVerb final : Verb {
 };
 
 struct RevokeVerb final : Verb {
-  static constexpr VerbHelp kHelp{"lease revoke",
-                                  "end a lease, delete its keys, and print the revision",
-                                  "anchorctl lease revoke 77"};
-  void declare(Arguments& arguments) override { declare_id(arguments, id); }
+  static constexpr VerbHelp kHelp{
+      "lease revoke", "end a lease or all of a user, delete their keys, and print the revision",
+      "anchorctl lease revoke 77\n"
+      "anchorctl lease revoke --user batch        shows how many would end, and asks\n"
+      "anchorctl lease revoke --user-id 12 --yes  also for a removed user"};
+  void declare(Arguments& arguments) override {
+    arguments.number("id", "the lease's id", {.low = 1, .high = UINT64_MAX}, id);
+    arguments.text("--user", "NAME",
+                   "without an id: end all leases of this user, which needs root. To log in as "
+                   "another, put --user before the verb too",
+                   user);
+    arguments.number("--user-id", "end all leases of the user with this id, as in 'quota list'",
+                     {.low = 1}, user_id);
+    arguments.flag("-y,--yes", "do not ask before all leases of a user end", yes);
+  }
+  Result<void> check(const GlobalOptions& /*options*/) const override {
+    if (id && user_id) return failure("give a lease's id or --user-id, not both");
+    if (id || user_id) return {};
+    return user ? check_existing_name(*user) : failure("give a lease's id, or --user NAME");
+  }
+  std::optional<std::string> user_to_log_in() const override {
+    return id || user_id ? user : std::nullopt;
+  }
   VerbResult run(const Context& context) const override {
-    return print_answer(
-        ask_json(context.client, lease_revocation(id)), context,
-        [&](const Json& answer) { context.console.out << number_in(answer, "revision") << "\n"; });
+    const auto print_revision = [&](const Json& answer) {
+      context.console.out << number_in(answer, "revision") << "\n";
+    };
+    if (id)
+      return print_answer(ask_json(context.client, lease_revocation(*id)), context, print_revision);
+    const std::uint64_t owner = TRY(confirmed_owner(context));
+    const HttpRequestOut request{.method = io::HttpMethod::kDelete,
+                                 .target = "/lease/owner/" + std::to_string(owner)};
+    return print_answer(ask_json(context.client, request), context, print_revision);
   }
 
-  std::uint64_t id = 0;
+  // Returns the id of the user whose leases are to end.
+  std::expected<std::uint64_t, Failure> confirmed_owner(const Context& context) const {
+    const Json owner = TRY(user_id ? ask_for_owner("owner_id", *user_id, context)
+                                   : ask_for_owner("owner", user.value_or(""), context));
+    if (number_in(owner, "leases") == 0) {
+      return std::unexpected(
+          Failure{ExitCode::kNotFound, "found no lease of this user; nothing was revoked",
+                  "'anchorctl quota list' shows root who holds leases; a removed user needs "
+                  "--user-id"});
+    }
+    const std::string effect = leases_text(owner) + " of " + owner_text(owner, context);
+    // A script that has lost a lease's id may have meant --user as its login, so it needs --yes.
+    if (yes) {
+      print_note("revoking " + effect, context);
+    } else if (!asks_first(context.console) ||
+               !confirmed("revoke " + effect + "?", context.console)) {
+      return std::unexpected(Failure{ExitCode::kFailed, "not confirmed; " + effect + " remain",
+                                     "use --yes to skip the question"});
+    }
+    return number_in(owner, "owner_id");
+  }
+
+  std::optional<std::uint64_t> id;
+  std::optional<std::string> user;
+  std::optional<std::uint64_t> user_id;
+  bool yes = false;
 };
 
 struct KeepAliveVerb final : Verb {
@@ -120,17 +173,17 @@ struct KeepAliveVerb final : Verb {
 };
 
 struct LeaseListVerb final : Verb {
-  static constexpr VerbHelp kHelp{"lease list", "show the leases that you may use",
-                                  "anchorctl lease list"};
+  static constexpr VerbHelp kHelp{
+      "lease list", "show your leases; with the operate permission, all", "anchorctl lease list"};
   VerbResult run(const Context& context) const override {
     return print_answer(
         ask_json(context.client, {.target = "/lease"}), context, [&](const Json& answer) {
           std::vector<std::vector<Cell>> rows{
-              {{.text = "ID", .right = true}, {.text = "TTL", .right = true}}};
+              {{.text = "ID", .right = true}, {.text = "TTL", .right = true}, {"OWNER"}}};
           for (const Json& lease : list_in(answer, "leases")) {
-            rows.push_back(
-                {{.text = std::to_string(number_in(lease, "id")), .right = true},
-                 {.text = milliseconds_text(number_in(lease, "ttl_ms")), .right = true}});
+            rows.push_back({{.text = std::to_string(number_in(lease, "id")), .right = true},
+                            {.text = milliseconds_text(number_in(lease, "ttl_ms")), .right = true},
+                            {owner_text(lease, context)}});
           }
           print_table(rows, context);
         });
@@ -151,6 +204,7 @@ struct ShowVerb final : Verb {
           {{"id"}, {std::to_string(number_in(lease, "id"))}},
           {{"ttl"}, {milliseconds_text(number_in(lease, "ttl_ms"))}},
           {{"remaining"}, {milliseconds_text(number_in(lease, "remaining_ms"))}}};
+      if (lease.contains("owner_id")) rows.push_back({{"owner"}, {owner_text(lease, context)}});
       for (const Json& key : list_in(lease, "keys")) {
         const auto bytes =
             key.is_string() ? key.get<std::string>() : bytes_in(key, "key", "key_encoding");

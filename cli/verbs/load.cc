@@ -6,9 +6,11 @@
 #include "cli/http/answer.h"
 #include "cli/snapshot/backup_file.h"
 #include "cli/verbs/incomplete_results.h"
+#include "cli/verbs/owners.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "io/diagnosis/health/client_load.h"
+#include "io/http/owners_json.h"
 #include "io/http/usage_json.h"
 #include "io/text/human_text.h"
 
@@ -78,6 +80,7 @@ VerbResult print_usage(const Json& usage, const Context& context) {
     for (auto& row : rows) row.erase(row.begin() + kStoredColumn);
   }
   print_table(rows, context);
+  print_owners(list_in(usage, "owners"), /*follows=*/true, context);
   if (const std::uint64_t omitted = number_in(usage, "omitted"); omitted > 0) {
     print_note("smaller folders that are only in the total: " + grouped(omitted), context,
                "raise --limit, or name a prefix");
@@ -132,6 +135,7 @@ struct DuVerb final : Verb {
   std::expected<Json, Failure> from_source(const std::string& url, const Context& context) const {
     const auto of = [this](const kv::Store& store) {
       return io::usage_json(kv::usage_of(store.tree(), store.history(), query),
+                            io::owners_json(store, Caller::server()),
                             /*with_stored_bytes=*/true);
     };
     if (!reads_backup()) {

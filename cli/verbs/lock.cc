@@ -1,4 +1,7 @@
+#include <unistd.h>
+
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <string>
@@ -13,9 +16,11 @@
 #include "cli/process/mailbox.h"
 #include "cli/process/wrapper.h"
 #include "cli/verbs/held_locks.h"
+#include "cli/verbs/owners.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "core/kv/types/limits.h"
+#include "core/replica/locks/locks.h"
 #include "io/text/json_bytes.h"
 
 namespace anchor::cli {
@@ -38,6 +43,13 @@ Failure lost(const LeaseKeeper& keeper, const std::string& consequence) {
   return {ExitCode::kFailed, "the lock was lost, and " + consequence,
           keeper.ended() ? "its key was deleted, or its lease revoked"
                          : "a longer --ttl survives longer interruptions"};
+}
+
+// Leaves out the command line, which may hold secrets.
+std::string host_and_process() {
+  std::array<char, 128> host{};
+  ::gethostname(host.data(), host.size() - 1);
+  return std::string(host.data()) + ", process " + std::to_string(::getpid());
 }
 
 // How a command under a lock has ended.
@@ -102,10 +114,14 @@ struct LockVerb final : Verb {
     arguments.number("-E,--conflict-exit-code",
                      "the exit code if the lock is still held after --wait (default 4)",
                      {.high = 255}, conflict_exit_code);
+    arguments.text("--text", "TEXT",
+                   "what 'lock list' shows of the holder (default: this host and process)", text);
     arguments.flag("--pass-credentials", kPassCredentialsHelp, passes_credentials);
   }
   Result<void> check(const GlobalOptions&) const override {
     if (name.empty()) return failure("the name is empty");
+    if (text.size() > Locks::kTextBytes)
+      return failure("--text has at most " + std::to_string(Locks::kTextBytes) + " bytes");
     if (command.empty() && !lists()) {
       return failure("the command is missing: anchorctl lock NAME -- COMMAND");
     }
@@ -121,6 +137,7 @@ struct LockVerb final : Verb {
 
   std::string name;
   std::vector<std::string> command;
+  std::string text = host_and_process();
   Duration lease_ttl = 30s;
   Duration wait = std::chrono::hours(1);
   std::uint64_t conflict_exit_code = static_cast<std::uint64_t>(ExitCode::kConditionFailed);
@@ -135,7 +152,9 @@ VerbResult LockVerb::list(const Context& context) {
                                        {.text = "LEASE", .right = true},
                                        {.text = "TTL", .right = true},
                                        {.text = "REMAINING", .right = true},
-                                       {.text = "WAITING", .right = true}}};
+                                       {.text = "WAITING", .right = true},
+                                       {"OWNER"},
+                                       {"TEXT"}}};
   for (const HeldLock& lock : locks) {
     const auto lease = ask_json(context.client, {.target = "/lease/" + std::to_string(lock.lease)});
     // The lock was released in the meantime.
@@ -154,12 +173,18 @@ VerbResult LockVerb::list(const Context& context) {
                  {"ttl_ms", ttl},
                  {"remaining_ms", remaining},
                  {"waiting", lock.waiting}});
+    for (const char* field : {"owner_id", "owner"}) {
+      if (lease && lease->contains(field)) json[field] = lease->at(field);
+    }
+    io::put_bytes(json, "text", "text_encoding", lock.text);
     rows.push_back({{cell_text(lock.name, context.console)},
                     {.text = std::to_string(lock.token), .right = true},
                     {.text = std::to_string(lock.lease), .right = true},
                     {.text = text_of(ttl), .right = true},
                     {.text = text_of(remaining), .right = true},
-                    {.text = std::to_string(lock.waiting), .right = true}});
+                    {.text = std::to_string(lock.waiting), .right = true},
+                    {owner_text(json, context)},
+                    {lock.text.empty() ? "-" : cell_text(lock.text, context.console)}});
   }
   if (context.options.format == OutputFormat::kJson) {
     print_json({{"locks", std::move(list)}}, context);
@@ -174,7 +199,8 @@ VerbResult LockVerb::run_command(const Context& context) const {
   context.client.learn_endpoints(context.options.timeout / 4);
   const auto waiting = [&] { print_note("another client has the lock; waiting", context); };
   const auto answer = acquire_lock(
-      context.client, {.name = name, .ttl = lease_ttl, .wait = wait, .waiting = waiting});
+      context.client,
+      {.name = name, .ttl = lease_ttl, .wait = wait, .waiting = waiting, .text = text});
   if (!answer) {
     const ExitCode code = report(answer.error(), context);
     return code == ExitCode::kConditionFailed ? static_cast<ExitCode>(conflict_exit_code) : code;

@@ -7,6 +7,7 @@
 
 #include "cli/command/input.h"
 #include "cli/verbs/access_calls.h"
+#include "cli/verbs/owners.h"
 #include "cli/verbs/verbs.h"
 #include "core/base/text.h"
 #include "core/kv/users/access.h"
@@ -269,8 +270,20 @@ struct UserRemoveVerb final : UserVerb {
   static constexpr VerbHelp kHelp{"user remove", "remove a user with its tokens and password",
                                   "anchorctl user remove shop"};
   VerbResult run(const Context& context) const override {
-    return show_done(change_access(HttpMethod::kDelete, target(), {}, context), "removed " + name,
-                     context);
+    // Only an existing user can be found by its name. The removal must not fail for this note.
+    const Json owner = ask_for_owner("owner", name, context).value_or(Json::object());
+    TRY(show_done(change_access(HttpMethod::kDelete, target(), {}, context), "removed " + name,
+                  context));
+    const std::uint64_t sessions = number_in(owner, "sessions");
+    if (number_in(owner, "leases") + sessions == 0) return ExitCode::kOk;
+    print_note("the user leaves " + leases_text(owner) + " and " + grouped(sessions) +
+                   (sessions == 1 ? " session" : " sessions") + " behind, until they expire",
+               context,
+               number_in(owner, "leases") == 0
+                   ? ""
+                   : "'anchorctl lease revoke --user-id " +
+                         std::to_string(number_in(owner, "owner_id")) + "' ends the leases now");
+    return ExitCode::kOk;
   }
 };
 

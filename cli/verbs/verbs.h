@@ -1,7 +1,9 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "cli/command/arguments.h"
@@ -32,6 +34,8 @@ struct Verb {
   virtual bool asks_servers() const { return true; }
   // Returns whether to check the certificates, and to ask for a password, before run().
   virtual bool needs_credentials() const { return asks_servers(); }
+  // A verb with a flag --user of its own returns that flag's value if it means the user to log in.
+  virtual std::optional<std::string> user_to_log_in() const { return std::nullopt; }
   virtual VerbResult run(const Context& context) const = 0;
 
   VerbHelp help{};
@@ -76,6 +80,7 @@ Verbs session_verbs();
 Verbs cluster_verbs();
 Verbs member_verbs();
 Verbs settings_verbs();
+Verbs quota_verbs();
 Verbs compression_verbs();
 Verbs purge_verbs();
 Verbs auth_verbs();

@@ -26,6 +26,9 @@ std::uint64_t cost_of(const kv::CommandResult& result) {
   if (const auto* revoked = std::get_if<kv::LeaseRevoked>(&result)) {
     return revoked->deleted * kv::kItemBytes;
   }
+  if (const auto* revoked = std::get_if<kv::LeasesRevoked>(&result)) {
+    return (revoked->count + revoked->deleted) * kv::kItemBytes;
+  }
   if (const auto* expired = std::get_if<kv::LeasesExpired>(&result)) {
     return (expired->count + expired->deleted) * kv::kItemBytes;
   }

@@ -252,6 +252,7 @@ struct LeasesRead {
   raft::Index applied_index;
   // If set, only the leases of this user may be shown.
   std::optional<UserId> owner{};
+  kv::Access access{};  // for the names of the owners
 };
 
 struct AccessRead {
@@ -304,6 +305,11 @@ inline const kv::Denied* denial_in(const Outcome& outcome) {
   const auto* applied = std::get_if<WriteApplied>(&outcome);
   return applied != nullptr ? std::get_if<kv::Denied>(&applied->result)
                             : std::get_if<kv::Denied>(&outcome);
+}
+
+inline bool refuses_share(const Outcome& outcome) {
+  const auto* applied = std::get_if<WriteApplied>(&outcome);
+  return applied != nullptr && kv::refuses_share(applied->result);
 }
 
 // Returns whether the replica has refused the request, or does not know its outcome.

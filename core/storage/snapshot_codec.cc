@@ -113,6 +113,7 @@ void SnapshotWriter::take_contents() {
   sessions_ = references_to(store_->sessions().table().tree());
   access_ = references_to(store_->access().records());
   logins_ = references_to(store_->logins().table().tree());
+  quotas_ = store_->quotas().list(store_->access());
   const kv::History& history = store_->history();
   for (std::size_t at = 0; at < history.size(); ++at) {
     history.prefetch_after(at);
@@ -158,6 +159,8 @@ std::optional<Bytes> SnapshotWriter::block() {
     block.content = SnapshotLogins{take_items(logins_)};
   } else if (unwritten_compaction_ != kv::Revision()) {
     block.content = SnapshotCompaction{std::exchange(unwritten_compaction_, {})};
+  } else if (!quotas_.empty()) {
+    block.content = SnapshotQuotas{std::exchange(quotas_, {})};
   } else {
     return std::nullopt;
   }
@@ -316,6 +319,10 @@ Result<void> SnapshotReader::take_content(SnapshotLogins& block) {
 
 Result<void> SnapshotReader::take_content(const SnapshotCompaction& block) {
   return begun_->restorer.set_compaction(block.revision);
+}
+
+Result<void> SnapshotReader::take_content(SnapshotQuotas& block) {
+  return begun_->restorer.set_quotas(std::move(block.quotas));
 }
 
 Result<void> SnapshotReader::take_part(const SnapshotFooter& footer) {

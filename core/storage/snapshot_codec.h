@@ -82,6 +82,7 @@ class SnapshotWriter {
   std::deque<kv::ItemRef> access_;
   std::deque<kv::ItemRef> logins_;
   kv::Revision unwritten_compaction_;
+  kv::QuotaList quotas_;
   Part part_ = Part::kHeader;
   std::uint64_t block_count_ = 0;
   std::uint64_t frames_hash_ = 0;
@@ -127,6 +128,7 @@ class SnapshotReader {
   Result<void> take_content(SnapshotAccess& block);
   Result<void> take_content(SnapshotLogins& block);
   Result<void> take_content(const SnapshotCompaction& block);
+  Result<void> take_content(SnapshotQuotas& block);
   Result<void> take_part(const SnapshotFooter& footer);
 
   codec::FrameGatherer frames_{kSnapshotFrameBytes};

@@ -7,6 +7,7 @@
 #include "core/codec/entry_codec.h"
 #include "core/codec/format_versions.h"
 #include "core/codec/frame.h"
+#include "core/kv/commands/quota_codec.h"
 #include "core/kv/types/item_codec.h"
 #include "core/raft/types/configuration.h"
 #include "proto/snapshot.capnp.h"
@@ -56,6 +57,14 @@ struct ContentWriter {
   }
   void operator()(const SnapshotCompaction& block) {
     to.initCompaction().setRevision(block.revision.value());
+  }
+  void operator()(const SnapshotQuotas& block) {
+    const auto& [of_prefixes, of_users] = block.quotas;
+    auto quotas = to.initQuotas();
+    auto prefixes = quotas.initOfPrefixes(static_cast<unsigned>(of_prefixes.size()));
+    for (unsigned i = 0; i < prefixes.size(); ++i) kv::write_quota(prefixes[i], of_prefixes[i]);
+    auto users = quotas.initOfUsers(static_cast<unsigned>(of_users.size()));
+    for (unsigned i = 0; i < users.size(); ++i) kv::write_quota(users[i], of_users[i]);
   }
   void operator()(const OlderSnapshotContent auto&) { ANCHOR_ASSERT(false, "an older format"); }
 };
@@ -121,6 +130,13 @@ struct PartSize {
   std::size_t operator()(const SnapshotAccess& block) const { return of(block.records); }
   std::size_t operator()(const SnapshotLogins& block) const { return of(block.logins); }
   std::size_t operator()(const SnapshotCompaction&) const { return sizeof(std::uint64_t); }
+  std::size_t operator()(const SnapshotQuotas& block) const {
+    std::size_t size = 32;
+    for (const auto& each : block.quotas.of_prefixes)
+      size += kSnapshotQuotaBytes + each.prefix.size();
+    for (const auto& each : block.quotas.of_users) size += kSnapshotQuotaBytes + each.user.size();
+    return size;
+  }
   std::size_t operator()(const OlderSnapshotContent auto&) const { return 0; }
   static std::size_t of(const std::vector<kv::ItemRef>& items) {
     std::size_t size = 0;
@@ -182,6 +198,13 @@ SnapshotCompression read_compression(proto::CompressionRules::Reader from) {
   return {std::move(rules)};
 }
 
+SnapshotQuotas read_quotas(proto::Quotas::Reader from) {
+  kv::QuotaList quotas;
+  for (const auto each : from.getOfPrefixes()) quotas.of_prefixes.push_back(kv::read_quota(each));
+  for (const auto each : from.getOfUsers()) quotas.of_users.push_back(kv::read_quota(each));
+  return {std::move(quotas)};
+}
+
 Result<SnapshotPart> read_block(proto::SnapshotBlock::Reader from, const Bytes& buffer) {
   const auto slice = [&](capnp::Data::Reader data) { return buffer.slice(wire::as_view(data)); };
   switch (from.which()) {
@@ -209,6 +232,8 @@ Result<SnapshotPart> read_block(proto::SnapshotBlock::Reader from, const Bytes& 
       return SnapshotBlock{from.getOrdinal(), SnapshotAccess{kv::read_items(from.getAccess())}};
     case proto::SnapshotBlock::LOGINS:
       return SnapshotBlock{from.getOrdinal(), SnapshotLogins{kv::read_items(from.getLogins())}};
+    case proto::SnapshotBlock::QUOTAS:
+      return SnapshotBlock{from.getOrdinal(), read_quotas(from.getQuotas())};
     case proto::SnapshotBlock::COMPACTION:
       return SnapshotBlock{from.getOrdinal(),
                            SnapshotCompaction{kv::Revision(from.getCompaction().getRevision())}};

@@ -17,8 +17,8 @@ namespace anchor::storage {
 
 // A snapshot file is a sequence of frames (frame.h) of proto/snapshot.capnp: the header, then
 // blocks with the rules of compression, the dictionaries, the items in the order of their keys, the
-// changes, the leases, the sessions, the users and roles, the logins and the compaction, then the
-// footer.
+// changes, the leases, the sessions, the users and roles, the logins, the compaction and the
+// quotas, then the footer.
 
 struct SnapshotHeader {
   // The configuration in force at the snapshot's position, not null, and the index of its entry.
@@ -75,10 +75,15 @@ struct SnapshotLogins {
 struct SnapshotCompaction {
   kv::Revision revision;
 };
+// Absent if there are no quotas.
+struct SnapshotQuotas {
+  kv::QuotaList quotas{};
+};
 using SnapshotContent =
     std::variant<SnapshotCompression, SnapshotDictionary, SnapshotItems, SnapshotItemRecords,
                  SnapshotChanges, SnapshotUndos, SnapshotUndoRecords, SnapshotLeases,
-                 SnapshotSessions, SnapshotAccess, SnapshotLogins, SnapshotCompaction>;
+                 SnapshotSessions, SnapshotAccess, SnapshotLogins, SnapshotCompaction,
+                 SnapshotQuotas>;
 struct SnapshotBlock {
   std::uint64_t ordinal = 0;  // starts at zero
   SnapshotContent content{SnapshotCompaction()};
@@ -110,6 +115,12 @@ static_assert(kSnapshotFrameBytes >
                   kSnapshotBlockBytes + (64 << 10) + 2 * (kv::kKeyBytes + kv::kLargeValueBytes) &&
               kSnapshotFrameBytes > kSnapshotBlockBytes + (64 << 10) + kv::kAnswerBytes);
 static_assert(kSnapshotFrameBytes > kSnapshotRecordBytes + (64 << 10) + kv::kLargeValueBytes);
+// All quotas are in one block. Each takes this many bytes at most, beside its prefix or name.
+inline constexpr std::size_t kSnapshotQuotaBytes = 48;
+static_assert(kSnapshotFrameBytes >
+              (64 << 10) +
+                  kv::Quotas::kPrefixesMost * (kSnapshotQuotaBytes + kv::Quotas::kPrefixBytes) +
+                  kv::kMaxUsers * (kSnapshotQuotaBytes + kv::kMaxEtcdNameBytes));
 // The exact size of a footer's frame.
 inline constexpr std::size_t kSnapshotFooterBytes = 88;
 

@@ -456,7 +456,7 @@ paths:
     get:
       operationId: listLeases
       tags: [leases]
-      summary: Lists all leases
+      summary: Lists the caller's leases, or with `operate` all
       responses:
         '200': {$ref: '#/components/responses/Leases'}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -563,6 +563,32 @@ paths:
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /lease/owner/{id}:
+    parameters:
+      - name: id
+        in: path
+        required: true
+        description: The `owner_id` of the leases. The user may have been removed.
+        schema: {type: integer, minimum: 1}
+    delete:
+      operationId: revokeLeasesOfOwner
+      tags: [leases]
+      summary: Ends all leases of a user
+      description: Deletes their keys in one revision. Needs `root` and feature level 8.
+      responses:
+        '200': {$ref: '#/components/responses/LeasesRevoked'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/QuotaRefused'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
   /lease/{id}/keepalive:
     parameters:
       - $ref: '#/components/parameters/LeaseId'
@@ -602,6 +628,10 @@ paths:
       parameters:
         - $ref: '#/components/parameters/LockTtl'
         - $ref: '#/components/parameters/Wait'
+        - name: Anchor-Lock-Text
+          in: header
+          description: The value of the client's key in the queue; up to 256 bytes, percent-encoded.
+          schema: {type: string}
       responses:
         '200': {$ref: '#/components/responses/LockAcquired'}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -720,6 +750,92 @@ paths:
         '410': {$ref: '#/components/responses/AlreadyCompacted'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /quotas:
+    parameters:
+      - name: writers_of
+        in: query
+        description: A prefix. Adds `unlimited` to the answer, and needs `operate`.
+        schema: {type: string}
+    get:
+      operationId: getQuotas
+      tags: [settings]
+      summary: Returns the quotas with their use, and the owners of leases and sessions
+      description: >-
+        A user without `operate` gets only the quotas that bind it. The read is linearizable.
+      responses:
+        '200': {$ref: '#/components/responses/Quotas'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    head:
+      operationId: headQuotas
+      tags: [settings]
+      summary: Returns the headers of the quotas
+      responses:
+        '200': {$ref: '#/components/responses/JsonHead'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /quotas/prefix:
+    post:
+      operationId: setPrefixQuota
+      tags: [settings]
+      summary: Changes the quota of a prefix
+      description: Needs feature level 8. Prefixes with quotas must not overlap.
+      requestBody: {$ref: '#/components/requestBodies/PrefixQuota'}
+      responses:
+        '200': {$ref: '#/components/responses/QuotaSet'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NoSuchQuota'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/QuotaRefused'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '417': {$ref: '#/components/responses/ExpectationFailed'}
+        '429': {$ref: '#/components/responses/TooManyAttempts'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+  /quotas/user:
+    post:
+      operationId: setUserQuota
+      tags: [settings]
+      summary: Changes the quota of a user
+      description: Needs feature level 8.
+      requestBody: {$ref: '#/components/requestBodies/UserQuota'}
+      responses:
+        '200': {$ref: '#/components/responses/QuotaSet'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NoSuchQuota'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/QuotaRefused'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
         '417': {$ref: '#/components/responses/ExpectationFailed'}
         '429': {$ref: '#/components/responses/TooManyAttempts'}
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
@@ -2203,6 +2319,33 @@ components:
             required: [excluded]
             properties:
               excluded: {$ref: '#/components/schemas/ExcludedPrefixes'}
+    PrefixQuota:
+      description: At least one limit. A missing one stays as it is.
+      required: true
+      content:
+        application/json:
+          schema:
+            type: object
+            additionalProperties: false
+            required: [prefix]
+            properties:
+              prefix: {type: string, description: 1 to 256 bytes.}
+              prefix_encoding: {$ref: '#/components/schemas/Encoding'}
+              bytes: {$ref: '#/components/schemas/Limit'}
+              keys: {$ref: '#/components/schemas/Limit'}
+    UserQuota:
+      description: At least one limit. A missing one stays as it is.
+      required: true
+      content:
+        application/json:
+          schema:
+            type: object
+            additionalProperties: false
+            required: [user]
+            properties:
+              user: {type: string}
+              leases: {$ref: '#/components/schemas/Limit'}
+              sessions: {$ref: '#/components/schemas/Limit'}
     PrefixChanges:
       description: At least one prefix, and none in both lists.
       required: true
@@ -2429,7 +2572,7 @@ components:
           schema: {$ref: '#/components/schemas/Compression'}
     CompressionChanged:
       description: The change is applied.
-      content:
+      content: &changed
         application/json:
           schema:
             type: object
@@ -2862,6 +3005,35 @@ components:
         (`last_root`), there would be too many users, roles, tokens or ranges (`limit_reached`), or
         a peer port accepts plain connections (`insecure_peers`).
       content: *error
+    QuotaSet:
+      description: The quota holds for all later requests.
+      content: *changed
+    Quotas:
+      description: The quotas and their use.
+      headers: *uncached
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/Quotas'}
+    NoSuchQuota:
+      description: There is no such user, or no quota to remove.
+      headers: *uncached
+      content: *error
+    QuotaRefused:
+      description: >-
+        The feature level is below 8 (`feature_level`), or more than 1,024 prefixes would have a
+        quota (`limit_reached`).
+      content: *error
+    LeasesRevoked:
+      description: The user has no lease left.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [revision, leases, deleted]
+            properties:
+              revision: {$ref: '#/components/schemas/Number'}
+              leases: {$ref: '#/components/schemas/Number'}
+              deleted: {$ref: '#/components/schemas/Number'}
     NoSuchPrefix:
       description: A prefix to remove is not among the excluded ones.
       headers: *uncached
@@ -3035,7 +3207,8 @@ components:
       content: *admin-error
     NoSpace:
       description: >-
-        The quota is reached, or no quorum has room on its disks. Nothing was applied. Deletes still
+        The cluster's quota is reached, or no quorum has room on its disks (`no_space`), or the
+        quota of a prefix or user is reached (`quota_exceeded`). Nothing was applied. Deletes still
         work.
       content: *error
     JsonHead:
@@ -3119,6 +3292,7 @@ components:
         - other_cluster
         - overloaded
         - quorum_at_risk
+        - quota_exceeded
         - session_expired
         - session_order
         - state_distrusted
@@ -3408,6 +3582,11 @@ components:
       properties:
         id: {$ref: '#/components/schemas/LeaseId'}
         ttl_ms: {$ref: '#/components/schemas/Number'}
+        owner_id: {$ref: '#/components/schemas/Number'}
+        owner: {$ref: '#/components/schemas/OwnerName'}
+    OwnerName:
+      description: The name of the user with `owner_id`; null if that user was removed.
+      type: [string, 'null']
     Leases:
       type: object
       required: [leases]
@@ -3421,6 +3600,8 @@ components:
       properties:
         id: {$ref: '#/components/schemas/LeaseId'}
         ttl_ms: {$ref: '#/components/schemas/Number'}
+        owner_id: {$ref: '#/components/schemas/Number'}
+        owner: {$ref: '#/components/schemas/OwnerName'}
         remaining_ms:
           description: The lease does not expire before this time has passed.
           $ref: '#/components/schemas/Number'
@@ -4092,6 +4273,60 @@ components:
           type: array
           items: {$ref: '#/components/schemas/PrefixUsage'}
         omitted: {$ref: '#/components/schemas/Number'}
+        owners: {$ref: '#/components/schemas/Owners'}
+    Limit:
+      description: Null means unlimited.
+      type: [integer, 'null']
+      minimum: 0
+    Owners:
+      description: The users who have a quota, or hold leases, sessions or logins.
+      type: array
+      items:
+        type: object
+        required: [owner_id, owner, leases, leased_keys, sessions, logins, bytes]
+        properties:
+          owner_id: {$ref: '#/components/schemas/Number'}
+          owner: {$ref: '#/components/schemas/OwnerName'}
+          leases: {$ref: '#/components/schemas/Number'}
+          leases_limit: {$ref: '#/components/schemas/Limit'}
+          leased_keys: {$ref: '#/components/schemas/Number'}
+          sessions: {$ref: '#/components/schemas/Number'}
+          sessions_limit: {$ref: '#/components/schemas/Limit'}
+          logins: {$ref: '#/components/schemas/Number'}
+          bytes:
+            description: The size of the leases and sessions, without their keys.
+            $ref: '#/components/schemas/Number'
+    Quotas:
+      type: object
+      required: [prefixes, owners, access_control]
+      properties:
+        prefixes:
+          type: array
+          items:
+            type: object
+            required: [prefix, bytes, bytes_limit, keys, keys_limit]
+            properties:
+              prefix: *text
+              prefix_encoding: {$ref: '#/components/schemas/Encoding'}
+              bytes: {$ref: '#/components/schemas/Number'}
+              bytes_limit: {$ref: '#/components/schemas/Limit'}
+              keys: {$ref: '#/components/schemas/Number'}
+              keys_limit: {$ref: '#/components/schemas/Limit'}
+        owners: {$ref: '#/components/schemas/Owners'}
+        access_control: {type: boolean, description: Whether it is on.}
+        cluster:
+          description: The settings that limit all teams together. Only with `operate`.
+          type: object
+          properties:
+            bytes_limit: {$ref: '#/components/schemas/Number'}
+            leases_limit: {$ref: '#/components/schemas/Number'}
+            sessions_limit: {$ref: '#/components/schemas/Number'}
+        unlimited:
+          description: >-
+            The first 100 ranges that the writers of the prefix `writers_of`, except root, may write
+            and that quotas do not cover.
+          $ref: '#/components/schemas/PermittedKeys'
+        unlimited_count: {$ref: '#/components/schemas/Number'}
     PrefixUsage:
       type: object
       required: [prefix, depth, keys, bytes, changes, history_bytes]

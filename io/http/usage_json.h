@@ -8,8 +8,10 @@
 namespace anchor::io {
 
 // Returns the answer to GET /usage. anchorctl makes the same from a file. Stored sizes tell
-// something about values, and are only for users who may monitor.
-inline nlohmann::ordered_json usage_json(const kv::Usage& usage, bool with_stored_bytes) {
+// something about values, and are only for users who may monitor. `owners` is from owners_json().
+inline nlohmann::ordered_json usage_json(const kv::Usage& usage,
+                                         const nlohmann::ordered_json& owners,
+                                         bool with_stored_bytes) {
   const auto row = [with_stored_bytes](const kv::PrefixUsage& each) {
     nlohmann::ordered_json json;
     put_bytes(json, "prefix", "prefix_encoding", each.prefix);
@@ -26,6 +28,7 @@ inline nlohmann::ordered_json usage_json(const kv::Usage& usage, bool with_store
                               {"folders", nlohmann::ordered_json::array()},
                               {"omitted", usage.omitted}};
   for (const kv::PrefixUsage& folder : usage.folders) json["folders"].push_back(row(folder));
+  if (!owners.empty()) json["owners"] = owners;
   return json;
 }
 

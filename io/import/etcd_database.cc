@@ -165,7 +165,8 @@ Result<void> read_anchor_part(const Bolt& database, EtcdOrigin origin, EtcdState
   }
   state.keys.set_origin({snapshot->meta, snapshot->store.settings(),
                          snapshot->store.sessions().next_id(),
-                         snapshot->store.compression().rules().excluded, std::move(retired)});
+                         snapshot->store.compression().rules().excluded, std::move(retired),
+                         snapshot->store.quotas().list(snapshot->store.access())});
   state.keys.set_access(snapshot->store.access());
   const kv::LeaseId next(big_endian_number(own[kAnchorNextLeaseKey]));
   if (next == kv::LeaseId()) return failure("anchor's part lacks the id of the next lease");

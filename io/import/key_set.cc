@@ -175,6 +175,13 @@ Result<kv::Store> KeySet::to_store_with_exactly(const kv::Settings& settings) co
   }
   for (auto at = access_->records().begin(); at.valid(); at.next())
     restorer.add_access_record(at.item());
+  if (origin_ && settings.has(kv::Capability::kQuotas)) {
+    kv::QuotaList quotas = origin_->quotas;
+    std::erase_if(quotas.of_users, [this](const kv::SetUserQuota& quota) {
+      return access_->find_user(quota.user) == nullptr;
+    });
+    TRY(restorer.set_quotas(std::move(quotas)));
+  }
   return restorer.finish();
 }
 

@@ -37,6 +37,7 @@ class KeySet {
     std::vector<std::string> excluded{};  // from compression
     // See kAnchorRetiredDictionaryKey. At most kv::Compression::kDictionaryBytes.
     std::optional<std::string> retired_dictionary{};
+    kv::QuotaList quotas{};
   };
 
   explicit KeySet(Renaming renaming) : renaming_(std::move(renaming)) {}

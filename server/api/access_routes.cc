@@ -169,29 +169,13 @@ io::HttpResponse uncached(const OrderedJson& json) {
   return response;
 }
 
-OrderedJson access_json(const std::vector<kv::KeyRange>& ranges) {
-  OrderedJson list = OrderedJson::array();
-  for (const kv::KeyRange& range : ranges) {
-    const bool has_end = range.end && !range.is_prefix();
-    const bool text = valid_utf8(range.start) && (!has_end || valid_utf8(*range.end));
-    const auto encoded = [text](const std::string& key) {
-      return text ? key : base64(as_bytes(key));
-    };
-    OrderedJson json{{range.is_prefix() ? "prefix" : "from", encoded(range.start)}};
-    if (has_end) json["to"] = encoded(*range.end);
-    if (!text) json["key_encoding"] = "base64";
-    list.push_back(std::move(json));
-  }
-  return list;
-}
-
 OrderedJson access_json(const kv::Role& role) {
   OrderedJson rights = OrderedJson::array();
   for (const kv::Right right : role.rights) rights.push_back(right_name(right));
   return {{"name", role.name},
           {"rights", rights},
-          {"read", access_json(role.read)},
-          {"write", access_json(role.write)}};
+          {"read", key_ranges_json(role.read)},
+          {"write", key_ranges_json(role.write)}};
 }
 
 OrderedJson access_json(const kv::User& user) {
@@ -242,6 +226,22 @@ io::HttpResponse render_named(const kv::Access::ByName<T>& all, const std::strin
 }
 
 }  // namespace
+
+OrderedJson key_ranges_json(const std::vector<kv::KeyRange>& ranges) {
+  OrderedJson list = OrderedJson::array();
+  for (const kv::KeyRange& range : ranges) {
+    const bool has_end = range.end && !range.is_prefix();
+    const bool text = valid_utf8(range.start) && (!has_end || valid_utf8(*range.end));
+    const auto encoded = [text](const std::string& key) {
+      return text ? key : base64(as_bytes(key));
+    };
+    OrderedJson json{{range.is_prefix() ? "prefix" : "from", encoded(range.start)}};
+    if (has_end) json["to"] = encoded(*range.end);
+    if (!text) json["key_encoding"] = "base64";
+    list.push_back(std::move(json));
+  }
+  return list;
+}
 
 std::expected<ReplicaRequest, ApiError> parse_access_read(const io::HttpRequest& /*request*/,
                                                           const HttpTarget& target) {

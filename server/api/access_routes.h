@@ -55,4 +55,7 @@ io::HttpResponse render_own_access(const AccessRead& read);
 io::HttpResponse render(const AccessRead& read, const AnswerOptions& options);
 io::HttpResponse render(const kv::AccessChanged& changed, const AnswerOptions& options);
 
+// Returns ranges as the API shows those of a role.
+nlohmann::ordered_json key_ranges_json(const std::vector<kv::KeyRange>& ranges);
+
 }  // namespace anchor::server

@@ -30,7 +30,7 @@ io::Json dictionary_json(const kv::StoreState& store, const kv::Compression::Hel
 ReplicaRequest compression_write(kv::ChangeCompression change) {
   const bool changes_single_prefixes = change.changes_single_prefixes();
   ReplicaRequest write = json_write(std::move(change));
-  write.answer.needs_prefix_changes = changes_single_prefixes;
+  if (changes_single_prefixes) write.answer.level_error = prefix_changes_need_level;
   return write;
 }
 

@@ -53,6 +53,16 @@ void append_head(std::string& json, kv::LeaseId id, Duration ttl) {
   append_number(json, "ttl_ms", whole_milliseconds(ttl));
 }
 
+// `name` is empty if the user was removed.
+void append_owner(std::string& json, UserId owner, const std::string& name) {
+  if (owner == UserId() || owner == kv::kUnknownHolder) return;
+  json.push_back(',');
+  append_number(json, "owner_id", owner.value());
+  const auto text = name.empty() ? nlohmann::json() : nlohmann::json(name);
+  json.append(",\"owner\":")
+      .append(text.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+}
+
 // Appends a string, or an object if the key is not UTF-8.
 void append_key(std::string& json, const std::string& key) {
   std::string object = "{";
@@ -66,6 +76,7 @@ void append_key(std::string& json, const std::string& key) {
 io::HttpResponse render_lease(kv::LeaseId id, const kv::LeaseStatus& lease) {
   std::string json;
   append_head(json, id, lease.ttl);
+  append_owner(json, lease.owner, lease.owner_name);
   json.push_back(',');
   append_number(json, "remaining_ms", whole_milliseconds(lease.remaining));
   json.append(",\"keys\":[");
@@ -82,7 +93,10 @@ io::HttpResponse render_lease(kv::LeaseId id, const kv::LeaseStatus& lease) {
 class LeaseList {
  public:
   explicit LeaseList(const LeasesRead& read)
-      : leases_(read.leases), owner_(read.owner), at_(leases_.table().tree().begin()) {}
+      : leases_(read.leases),
+        access_(read.access),
+        owner_(read.owner),
+        at_(leases_.table().tree().begin()) {}
 
   std::optional<std::string> next() {
     if (ended_) return std::nullopt;
@@ -97,6 +111,8 @@ class LeaseList {
       }
       if (std::exchange(listed_any_, true)) part.push_back(',');
       append_head(part, lease->id, lease->ttl);
+      const kv::User* user = access_.find_user(lease->owner);
+      append_owner(part, lease->owner, user != nullptr ? user->name : "");
       part.push_back('}');
     }
     ended_ = !at_.valid();
@@ -108,6 +124,7 @@ class LeaseList {
 
  private:
   const kv::Leases leases_;
+  const kv::Access access_;
   const std::optional<UserId> owner_;
   kv::Tree::Cursor at_;
   bool begun_ = false;
@@ -131,6 +148,19 @@ std::expected<ReplicaRequest, ApiError> parse_one_lease(const io::HttpRequest& r
   parsed.body = kv::LeaseQuery{.id = id, .keep_alive = false};
   parsed.answer = {.large = true, .error_style = ErrorStyle::kJson, .lease = id};
   return parsed;
+}
+
+std::expected<ReplicaRequest, ApiError> parse_revoke_all(const io::HttpRequest& /*request*/,
+                                                         const HttpTarget& target) {
+  const std::string_view text = target.path.substr(std::string_view("/lease/owner/").size());
+  const auto owner = parse_number(text, 1, io::kLastNumber);
+  if (!owner) {
+    return std::unexpected(bad_request(in_quotes(text) + " is not a user's id, " + number_from(1) +
+                                       "; GET /quotas shows the ids of the owners"));
+  }
+  ReplicaRequest write = json_write(kv::RevokeLeasesOf{UserId(*owner)});
+  write.answer.level_error = quotas_need_level;
+  return write;
 }
 
 std::expected<ReplicaRequest, ApiError> parse_keep_alive(const io::HttpRequest& /*request*/,
@@ -159,6 +189,12 @@ io::HttpResponse render(const kv::LeaseGranted& granted, const AnswerOptions& /*
 
 io::HttpResponse render(const kv::LeaseRevoked& revoked, const AnswerOptions& /*options*/) {
   return keys_deleted_answer(revoked.revision, revoked.deleted);
+}
+
+io::HttpResponse render(const kv::LeasesRevoked& revoked, const AnswerOptions& /*options*/) {
+  return json_answer({{"revision", revoked.revision.value()},
+                      {"leases", revoked.count},
+                      {"deleted", revoked.deleted}});
 }
 
 io::HttpResponse render(const LeaseQueryDone& told, const AnswerOptions& options) {

@@ -21,6 +21,9 @@ std::expected<ReplicaRequest, ApiError> parse_leases(const io::HttpRequest& requ
 // GET /lease/{id} shows a lease, DELETE revokes it.
 std::expected<ReplicaRequest, ApiError> parse_one_lease(const io::HttpRequest& request,
                                                         const HttpTarget& target);
+// DELETE /lease/owner/{id} revokes all leases of a user.
+std::expected<ReplicaRequest, ApiError> parse_revoke_all(const io::HttpRequest& request,
+                                                         const HttpTarget& target);
 // POST /lease/{id}/keepalive renews a lease.
 std::expected<ReplicaRequest, ApiError> parse_keep_alive(const io::HttpRequest& request,
                                                          const HttpTarget& target);
@@ -32,6 +35,7 @@ std::optional<kv::LeaseId> parse_lease_id(std::string_view text);
 
 io::HttpResponse render(const kv::LeaseGranted& granted, const AnswerOptions& options);
 io::HttpResponse render(const kv::LeaseRevoked& revoked, const AnswerOptions& options);
+io::HttpResponse render(const kv::LeasesRevoked& revoked, const AnswerOptions& options);
 // Renders the answer to a request that shows or renews one lease.
 io::HttpResponse render(const LeaseQueryDone& told, const AnswerOptions& options);
 // Renders the list of all leases, which is produced as the client takes it.

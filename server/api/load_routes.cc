@@ -47,8 +47,9 @@ std::expected<kv::UsageQuery, ApiError> parse_usage_request(const io::HttpReques
   return query;
 }
 
-io::HttpResponse render_usage(const kv::Usage& usage, bool with_stored_bytes) {
-  return uncached_answer(io::usage_json(usage, with_stored_bytes));
+io::HttpResponse render_usage(const kv::Usage& usage, const io::Json& owners,
+                              bool with_stored_bytes) {
+  return uncached_answer(io::usage_json(usage, owners, with_stored_bytes));
 }
 
 }  // namespace anchor::server

@@ -25,6 +25,7 @@ io::HttpResponse render_clients(ClusterLoad load, const kv::Access& access, cons
 // GET /usage.
 std::expected<kv::UsageQuery, ApiError> parse_usage_request(const io::HttpRequest& request,
                                                             const HttpTarget& target);
-io::HttpResponse render_usage(const kv::Usage& usage, bool with_stored_bytes);
+io::HttpResponse render_usage(const kv::Usage& usage, const io::Json& owners,
+                              bool with_stored_bytes);
 
 }  // namespace anchor::server

@@ -18,8 +18,19 @@ namespace {
 // Each waiting client keeps a connection open.
 constexpr Duration kWaitMost = std::chrono::hours(1);
 
-std::expected<AcquireLock, ApiError> parse_acquire(std::string name, const HttpTarget& target) {
+std::expected<std::string, ApiError> parse_lock_text(const io::HttpRequest& request) {
+  const auto header = TRY(single_header(request, "Anchor-Lock-Text"));
+  auto text = io::percent_decoded(header.value_or(""));
+  if (text && text->size() <= Locks::kTextBytes) return *std::move(text);
+  return std::unexpected(
+      bad_request("Anchor-Lock-Text must be percent-encoded, and stand for at most " +
+                  std::to_string(Locks::kTextBytes) + " bytes"));
+}
+
+std::expected<AcquireLock, ApiError> parse_acquire(std::string name, const io::HttpRequest& request,
+                                                   const HttpTarget& target) {
   AcquireLock acquire{.name = std::move(name)};
+  acquire.text = TRY(parse_lock_text(request));
   for (const QueryParameter& parameter : target.parameters) {
     if (parameter.name == "ttl") {
       const auto ttl = parse_ttl(parameter.value);
@@ -83,7 +94,7 @@ std::expected<ReplicaRequest, ApiError> parse_lock_request(const io::HttpRequest
   ReplicaRequest parsed;
   parsed.answer = {.writes = true, .error_style = ErrorStyle::kJson};
   if (request.method == io::HttpMethod::kPost) {
-    parsed.body = TRY(parse_acquire(*std::move(name), target));
+    parsed.body = TRY(parse_acquire(*std::move(name), request, target));
   } else {
     parsed.body = TRY(parse_release(*std::move(name), target));
   }

@@ -9,6 +9,7 @@
 #include "server/api/key_routes.h"
 #include "server/api/lease_routes.h"
 #include "server/api/lock_routes.h"
+#include "server/api/quota_routes.h"
 #include "server/api/session_routes.h"
 #include "server/api/settings_routes.h"
 #include "server/api/transaction_routes.h"
@@ -45,7 +46,12 @@ struct OutcomeRenderer {
   }
 
   io::HttpResponse operator()(const kv::LeaseUnknown&) const { return error(lease_not_found()); }
-  io::HttpResponse operator()(const kv::LeasesFull&) const { return error(too_many_leases()); }
+  io::HttpResponse operator()(const kv::LeasesFull& full) const {
+    return error(too_many_leases(full));
+  }
+  io::HttpResponse operator()(const kv::QuotaExceeded& exceeded) const {
+    return error(quota_exceeded(exceeded));
+  }
   io::HttpResponse operator()(const kv::OverQuota&) const { return error(over_quota()); }
   io::HttpResponse operator()(const kv::SessionUnknown&) const {
     return error(session_not_found());
@@ -54,12 +60,14 @@ struct OutcomeRenderer {
   io::HttpResponse operator()(const kv::SessionOutOfOrder& order) const {
     return error(session_out_of_order(order.last_sequence));
   }
-  io::HttpResponse operator()(const kv::SessionsFull&) const { return error(too_many_sessions()); }
+  io::HttpResponse operator()(const kv::SessionsFull& full) const {
+    return error(too_many_sessions(full));
+  }
   io::HttpResponse operator()(const kv::ResultTooLarge&) const {
     return error(previous_values_too_large());
   }
   io::HttpResponse operator()(const kv::InvalidCommand&) const {
-    if (options.needs_prefix_changes) return error(prefix_changes_need_level());
+    if (options.level_error != nullptr) return error(options.level_error());
     // The route has checked everything else about the settings.
     return error(options.sets_level ? feature_level_lowered() : command_refused());
   }

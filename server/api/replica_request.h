@@ -46,7 +46,8 @@ struct AnswerOptions {
   // (key_routes.cc).
   bool compares_tags = false;
   bool sets_level = false;
-  bool needs_prefix_changes = false;  // the command is invalid without that kv::Capability
+  // Set if the command needs a new feature level: returns the error for a lower one.
+  ApiError (*level_error)() = nullptr;
   kv::LeaseId lease{};  // the one asked about, or the one that such a write gives the key
   PageOptions page{};
   std::shared_ptr<const AccessAnswer> access{};

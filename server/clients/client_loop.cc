@@ -227,7 +227,7 @@ void ClientLoop::answer(io::HttpTicket ticket, const Outcome& outcome,
                          render_error(lock_client_unreachable(), options.error_style, leader_));
   }
   io::HttpResponse response = render(outcome, options, leader_);
-  if (options.writes && !has_no_result(outcome) &&
+  if (options.writes && !has_no_result(outcome) && !refuses_share(outcome) &&
       (response.status == 429 || response.status >= 500)) {
     side_.to_main().call(&ClientHandler::write_failed, &context_.handler);
   }

@@ -51,6 +51,8 @@ class ClientPort final : public Responder {
   void set_needs_users(bool needs);
   // Makes the port refuse requests that are meant for another cluster.
   void set_cluster_id(raft::ClusterId id) { context_.cluster_id = id; }
+  std::size_t connection_count() const { return group_.served_count; }
+  std::size_t most_connections() const { return options_.connection_count; }
   // Returns up to `limit` hosts that have plain connections.
   std::set<std::string> plain_hosts(std::size_t limit) const;
   // Calls `read` with the statistics of all requests. The I/O threads may have to wait meanwhile.

@@ -159,6 +159,12 @@ std::optional<monitor::Diagnosis> HttpService::diagnosis() const {
   return monitor::diagnose(member_->monitor.cluster());
 }
 
+std::optional<SharedLimits> HttpService::shared_limits() const {
+  // The monitor asks for a status while `member_` is being made.
+  if (!is_member() || !member_) return std::nullopt;
+  return SharedLimits(*node_, http_, member_->pump.size());
+}
+
 monitor::Status HttpService::status() {
   const auto summary = [](const io::RecentDurations& answered) {
     return monitor::Requests{.count = answered.count(),
@@ -181,6 +187,7 @@ monitor::Status HttpService::status() {
   status.tls = handlers_.tls();
   status.warnings = handlers_.warnings();
   std::ranges::copy(rule_warnings_.lasting(), std::back_inserter(status.warnings));
+  if (const auto limits = shared_limits()) limits->warn(status.warnings);
   status.repairs = handlers_.repairs();
   if (is_member()) status.backups = backups_->backups();
   status.takeover = handlers_.takeover();
@@ -197,6 +204,7 @@ void HttpService::collect(Metrics& metrics, bool with_compression) {
   }
   http_.read_times([&](const RequestTimes& times) { times.collect(metrics); });
   if (is_member()) backups_->collect(metrics);
+  if (const auto limits = shared_limits()) limits->collect(metrics);
   handlers_.collect(metrics);
 }
 
@@ -317,7 +325,7 @@ void HttpService::answer(ReplicaRequest&& request, const ClientCall& call) {
   if (request.answer.large && http_.crowded(call.caller)) {
     return http_.respond(call.ticket, render_error(clients_too_slow(), request.answer.error_style));
   }
-  if (!request.expands_values && !request.answer.needs_prefix_changes)
+  if (!request.expands_values && request.answer.level_error == nullptr)
     return member_->calls.take(std::move(request), call);
   // This server judges these by its own state, which may be behind.
   auto judge = [this, request = std::move(request), call]() mutable {
@@ -347,6 +355,11 @@ void HttpService::answer(const raft::AdminRequest& request, const ClientCall& ca
 }
 
 void HttpService::answer(const kv::UsageQuery& request, const ClientCall& call) {
+  if (const auto error = takes_no_large_request(call)) return refuse(call, *error);
+  member_->calls.take(request, call);
+}
+
+void HttpService::answer(const QuotasRequest& request, const ClientCall& call) {
   if (const auto error = takes_no_large_request(call)) return refuse(call, *error);
   member_->calls.take(request, call);
 }

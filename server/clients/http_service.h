@@ -15,6 +15,7 @@
 #include "server/clients/client_port.h"
 #include "server/clients/etcd_series.h"
 #include "server/clients/replica_calls.h"
+#include "server/clients/shared_limits.h"
 #include "server/clients/slow_request_log.h"
 #include "server/diagnosis/polling/cluster_monitor.h"
 #include "server/diagnosis/queries/cluster_history.h"
@@ -60,6 +61,8 @@ class HttpService final : public ClientHandler {
   std::optional<monitor::Diagnosis> diagnosis() const;
   // Returns what /status shows, without the diagnosis.
   monitor::Status status();
+  // Returns nullopt unless this server is a member.
+  std::optional<SharedLimits> shared_limits() const;
   // Adds the metrics that a user with the `monitor` permission gets, without etcd's series.
   void collect(Metrics& metrics) { collect(metrics, /*with_compression=*/true); }
   // Sends the output of a turn of the loop.
@@ -134,6 +137,7 @@ class HttpService final : public ClientHandler {
   void answer(HistoryRequest request, const ClientCall& call);
   void answer(OwnAccessRequest request, const ClientCall& call);
   void answer(ClientsRequest request, const ClientCall& call);
+  void answer(const QuotasRequest& request, const ClientCall& call);
   void answer(const kv::UsageQuery& request, const ClientCall& call);
   void answer(const ConsoleRequest& request, const ClientCall& call);
   void answer(const etcd::Request& request, const ClientCall& call) {

@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "io/http/owners_json.h"
 #include "server/api/member_routes.h"
 
 namespace anchor::server {
@@ -100,6 +101,12 @@ void ReplicaCalls::take(CompressionRequest /*request*/, const ClientCall& call) 
   });
 }
 
+void ReplicaCalls::take(const QuotasRequest& request, const ClientCall& call) {
+  when_current(call, request.right(), [this, request, call] {
+    http_.respond(call.ticket, render_quotas(request, node_.store(), call.caller));
+  });
+}
+
 // The read checks the right, and makes this server current.
 void ReplicaCalls::take(const kv::UsageQuery& request, const ClientCall& call) {
   usages_.read_begun(call.ticket, true);
@@ -117,9 +124,9 @@ void ReplicaCalls::count_usage(const kv::UsageQuery& request, const ClientCall& 
   const kv::Store& store = node_.store();
   const auto response = std::make_shared<io::HttpResponse>();
   const bool monitors = !store.access().check(call.caller, kv::Right::kMonitor);
-  auto work = [request, response, monitors,
+  auto work = [request, response, monitors, owners = io::owners_json(store, call.caller),
                state = std::optional(std::pair(store.tree(), store.history()))]() mutable {
-    *response = render_usage(kv::usage_of(state->first, state->second, request), monitors);
+    *response = render_usage(kv::usage_of(state->first, state->second, request), owners, monitors);
     state.reset();  // it may be the last holder of many keys
   };
   auto done = [this, response, call](const AnswerQueue::Ended& job) {

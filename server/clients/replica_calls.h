@@ -36,6 +36,7 @@ class ReplicaCalls {
   void take(const LogRequest& request, const ClientCall& call);
   void take(PurgeRequest request, const ClientCall& call);
   void take(CompressionRequest request, const ClientCall& call);
+  void take(const QuotasRequest& request, const ClientCall& call);
   void take(const kv::UsageQuery& request, const ClientCall& call);
   void take(const raft::AdminRequest& request, const ClientCall& call);
 

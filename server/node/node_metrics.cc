@@ -36,6 +36,11 @@ void collect_writes(const Node& node, Metrics& metrics) {
       .counter("proposals_failed_total",
                "writes of this server's clients that were refused, or whose outcome is unknown")
       .add(node.requests().failed_writes());
+  metrics
+      .counter("quota_refusals_total",
+               "writes of this server's clients that the quota of a prefix or user, or a reserve, "
+               "has refused")
+      .add(node.requests().refused_shares());
   metrics.counter("proposals_committed_total", "entries committed since this server started")
       .add(node.meters().committed(node.replica()));
   metrics.counter("proposals_applied_total", "entries applied since this server started")

@@ -105,6 +105,7 @@ void NodeRequests::note_write(const Pending& request, const Outcome& outcome, In
   if (refused != nullptr && refused->reason == Refusal::kOverloaded) {
     write_trouble_.note(WriteTrouble::kOverloaded, now);
   }
+  if (refuses_share(outcome)) ++refused_shares_;
   const auto* applied = std::get_if<WriteApplied>(&outcome);
   if (applied != nullptr && std::holds_alternative<kv::OverQuota>(applied->result)) {
     write_trouble_.note(WriteTrouble::kOverQuota, now);

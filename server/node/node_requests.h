@@ -65,6 +65,8 @@ class NodeRequests {
   bool is_overloaded(Instant now) const { return overload_.lasting(now).has_value(); }
   std::uint64_t pending_writes() const { return pending_writes_; }
   std::uint64_t failed_writes() const { return failed_writes_; }
+  // Returns how many writes were refused by a quota of a prefix or user, or by a reserve.
+  std::uint64_t refused_shares() const { return refused_shares_; }
   // Returns how many requests of clients have failed for a cause in the cluster.
   std::uint64_t failed_calls() const { return failed_calls_; }
   // Returns the age of the oldest pending request of a client that does not wait by design.
@@ -98,6 +100,7 @@ class NodeRequests {
   WriteGatherer gatherer_;
   std::uint64_t pending_writes_ = 0;
   std::uint64_t failed_writes_ = 0;
+  std::uint64_t refused_shares_ = 0;
   std::uint64_t failed_calls_ = 0;
   WriteTrouble write_trouble_;
   WriteTrouble overload_;

@@ -70,6 +70,13 @@ const Metrics::Samples& Metrics::Samples::add(std::uint64_t value, const Labels&
   return *this;
 }
 
+const Metrics::Samples& Metrics::Samples::add_ratio(std::uint64_t part, std::uint64_t whole,
+                                                    const Labels& labels) const {
+  family_.metric.emplace_back(labelled(labels)).gauge.value =
+      static_cast<double>(part) / static_cast<double>(whole);
+  return *this;
+}
+
 const Metrics::Samples& Metrics::Samples::add_seconds(Duration duration) const {
   prometheus::ClientMetric& sample = family_.metric.emplace_back();
   sample.gauge.value = sample.counter.value = seconds(duration);

@@ -24,6 +24,7 @@ class Metrics {
    public:
     explicit Samples(prometheus::MetricFamily& family) : family_(family) {}
     const Samples& add(std::uint64_t value, const Labels& labels = {}) const;
+    const Samples& add_ratio(std::uint64_t part, std::uint64_t whole, const Labels& labels) const;
     const Samples& add_seconds(Duration duration) const;
     const Samples& add(const io::DurationHistogram& durations, const Labels& labels = {}) const;
 

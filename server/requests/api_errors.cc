@@ -45,6 +45,11 @@ ApiError too_many(std::string message) {
           .message = std::move(message),
           .retry_after_ms = kRetryAfterMs};
 }
+ApiError only_reserve_left(const std::string& things) {
+  return too_many("too many " + things +
+                  ": the last tenth is kept for users who hold less than a hundredth; nothing was "
+                  "applied. End those that you do not need");
+}
 // The client should try again, here or at another server.
 ApiError unavailable(std::string_view code, std::string message) {
   return {
@@ -254,6 +259,19 @@ ApiError over_quota() {
               "the store has reached its quota; the write was not applied. Deletes still "
               "work, and free space"};
 }
+ApiError quota_exceeded(const kv::QuotaExceeded& exceeded) {
+  constexpr std::array kUnits{" bytes", " keys", " leases", " sessions"};
+  const bool of_keys = exceeded.resource <= kv::QuotaExceeded::Resource::kKeys;
+  return {.status = 507,
+          .code = "quota_exceeded",
+          .message = "quota exceeded: " +
+                     (of_keys ? describe_keys(kv::KeyRange::of_prefix(exceeded.subject))
+                              : "the user " + in_quotes(exceeded.subject)) +
+                     " has " + grouped(exceeded.used) + " of " + grouped(exceeded.limit) +
+                     kUnits.at(std::to_underlying(exceeded.resource)) +
+                     ", and this request needs more; nothing was applied. Free some, or ask an "
+                     "operator to raise the quota"};
+}
 ApiError quorum_short_of_memory() {
   return {.status = 507,
           .code = "no_space",
@@ -337,11 +355,20 @@ ApiError prefix_changes_need_level() {
               "Replace the whole list with PUT, or upgrade all servers and run 'anchorctl "
               "settings feature_level=8', which cannot be undone"};
 }
+ApiError quotas_need_level() {
+  return {.status = 409,
+          .code = "feature_level",
+          .message =
+              "quotas, and revoking all leases of a user, need feature level 8; nothing was "
+              "changed. Upgrade all servers and run 'anchorctl settings feature_level=8', which "
+              "cannot be undone"};
+}
 
 ApiError lease_not_found() {
   return not_found("lease not found or expired; nothing was applied");
 }
-ApiError too_many_leases() {
+ApiError too_many_leases(const kv::LeasesFull& full) {
+  if (full.but_for_reserve) return only_reserve_left("leases (setting lease_count)");
   return too_many("too many leases (setting lease_count); nothing was applied");
 }
 
@@ -376,7 +403,8 @@ ApiError session_out_of_order(std::uint64_t last_sequence) {
           .message = "the session's last sequence number is " + std::to_string(last_sequence) +
                      ", and the next write must have the one after it; this write was not applied"};
 }
-ApiError too_many_sessions() {
+ApiError too_many_sessions(const kv::SessionsFull& full) {
+  if (full.but_for_reserve) return only_reserve_left("sessions (setting session_count)");
   return too_many("too many sessions (setting session_count); none was opened");
 }
 

@@ -84,6 +84,7 @@ ApiError state_distrusted();
 // A stale read found nothing, and the age of this server's data is unknown.
 ApiError data_age_unknown();
 ApiError over_quota();
+ApiError quota_exceeded(const kv::QuotaExceeded& exceeded);
 ApiError quorum_short_of_disk();
 ApiError quorum_short_of_memory();
 
@@ -100,8 +101,9 @@ ApiError entry_compacted(raft::Index index);
 ApiError revision_in_future(kv::Revision current);
 ApiError state_unmet(kv::Unmet::Reason reason);
 ApiError prefix_changes_need_level();
+ApiError quotas_need_level();
 ApiError lease_not_found();
-ApiError too_many_leases();
+ApiError too_many_leases(const kv::LeasesFull& full);
 ApiError lock_held();
 ApiError lock_not_held();
 // The next client in the queue got the lock, because this client's machine did not answer.
@@ -109,7 +111,7 @@ ApiError lock_client_unreachable();
 ApiError session_not_found();
 ApiError session_expired();
 ApiError session_out_of_order(std::uint64_t last_sequence);
-ApiError too_many_sessions();
+ApiError too_many_sessions(const kv::SessionsFull& full);
 
 // --- Changes of the members, and snapshots ------------------------------------------------------
 

@@ -21,6 +21,35 @@ std::string audited_keys(const kv::KeyRange& keys) {
   return "[" + audited_key(keys.start) + "," + audited_key(keys.end.value_or("")) + ")";
 }
 
+std::string audited_limit(const char* name, const std::optional<std::uint64_t>& limit) {
+  if (!limit) return "";
+  return std::string(" ") + name + "=" +
+         (*limit == kv::kUnlimited ? "none" : std::to_string(*limit));
+}
+
+// Returns nullopt unless the command is administrative.
+std::optional<std::string> details_of_command(const kv::CommandBody& body, bool with_keys) {
+  std::string details;
+  if (const auto* settings = std::get_if<kv::ChangeSettings>(&body)) {
+    for (const auto& [name, value] : settings->values)
+      details += " " + name + "=" + std::to_string(value);
+  } else if (const auto* change = std::get_if<kv::ChangeCompression>(&body)) {
+    // Users who may read the events may not have the right to learn the prefixes.
+    if (change->excluded) details += " prefixes=" + std::to_string(change->excluded->size());
+    if (!change->added.empty()) details += " added=" + std::to_string(change->added.size());
+    if (!change->removed.empty()) details += " removed=" + std::to_string(change->removed.size());
+  } else if (const auto* of_keys = std::get_if<kv::SetPrefixQuota>(&body)) {
+    if (with_keys) details += " prefix=" + audited_key(of_keys->prefix);
+    details += audited_limit("bytes", of_keys->bytes) + audited_limit("keys", of_keys->keys);
+  } else if (const auto* of_user = std::get_if<kv::SetUserQuota>(&body)) {
+    details += " of=" + audited_key(of_user->user) + audited_limit("leases", of_user->leases) +
+               audited_limit("sessions", of_user->sessions);
+  } else if (!std::holds_alternative<kv::RevokeLeasesOf>(body)) {
+    return std::nullopt;
+  }
+  return details;
+}
+
 }  // namespace
 
 std::optional<std::string> administrative_details(const ParsedRequest& request, bool with_keys) {
@@ -47,15 +76,10 @@ std::optional<std::string> administrative_details(const ParsedRequest& request, 
   } else if (const auto* access = std::get_if<AccessRequest>(&request)) {
     std::visit(describe, access->command.change);
     if (access->password) details += " with a new password";
-  } else if (command != nullptr && std::holds_alternative<kv::ChangeSettings>(command->body)) {
-    for (const auto& [name, value] : std::get<kv::ChangeSettings>(command->body).values)
-      details += " " + name + "=" + std::to_string(value);
-  } else if (command != nullptr && std::holds_alternative<kv::ChangeCompression>(command->body)) {
-    // Users who may read the events may not have the right to learn the prefixes.
-    const auto& change = std::get<kv::ChangeCompression>(command->body);
-    if (change.excluded) details += " prefixes=" + std::to_string(change.excluded->size());
-    if (!change.added.empty()) details += " added=" + std::to_string(change.added.size());
-    if (!change.removed.empty()) details += " removed=" + std::to_string(change.removed.size());
+  } else if (command != nullptr) {
+    const auto of_command = details_of_command(command->body, with_keys);
+    if (!of_command) return std::nullopt;
+    details = *of_command;
   } else if (const auto* call = std::get_if<etcd::Request>(&request)) {
     const auto of_call = etcd::audited_details(*call, with_keys);
     if (!of_call) return std::nullopt;

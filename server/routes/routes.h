@@ -16,6 +16,7 @@
 #include "server/api/event_routes.h"
 #include "server/api/load_routes.h"
 #include "server/api/member_routes.h"
+#include "server/api/quota_routes.h"
 #include "server/api/record_routes.h"
 #include "server/api/replica_request.h"
 #include "server/api/settings_routes.h"
@@ -33,8 +34,8 @@ using ParsedRequest =
                  StatusRequest, SettingsRequest, HealthRequest, MetricsRequest, SnapshotRequest,
                  PurgeRequest, LogRequest, AccessRequest, ClusterRequest, ClientsRequest,
                  kv::UsageQuery, CompressionRequest, BackupReportRequest, RetireBackupRequest,
-                 ConsoleRequest, RecordRequest, HistoryRequest, OwnAccessRequest, etcd::Request,
-                 io::HttpResponse>;
+                 ConsoleRequest, RecordRequest, HistoryRequest, OwnAccessRequest, QuotasRequest,
+                 etcd::Request, io::HttpResponse>;
 
 Needs needs_of(const io::HttpRequest& request);
 // Returns the request's Authorization header, or its equivalent in etcd's API; nullopt if it has

@@ -68,6 +68,7 @@ void ClientMemory::learn(const kv::CommandResult& result) {
     const bool done = uses_sequence(result);
     if (done) ++sequence;
     const bool refused = std::holds_alternative<kv::OverQuota>(result) ||
+                         std::holds_alternative<kv::QuotaExceeded>(result) ||
                          std::holds_alternative<kv::LeaseUnknown>(result) ||
                          std::holds_alternative<kv::LeasesFull>(result) ||
                          std::holds_alternative<kv::Unmet>(result);

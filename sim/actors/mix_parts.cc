@@ -44,6 +44,8 @@ Mix draw_cluster(Choices& choices) {
   mix.refusals = choices.below(3, Stream::kRefusals) != 0;
   if (choices.below(5, Stream::kAccess) < 2) add_access_control(mix, choices);
   if (choices.below(6, Stream::kEtcd) == 0) add_upgrade(mix, choices);
+  if (choices.below(4, Stream::kQuotas) == 0)
+    mix.quota_changes_every = choices.between(50ms, 500ms, Stream::kQuotas);
   return mix;
 }
 
@@ -213,7 +215,7 @@ void add_wrong_states(Mix& mix, Duration every, Choices& choices) {
 void make_brief(Mix& mix) {
   mix.brief = true;
   mix.upgrade_from.reset();
-  mix.old_versions_until = mix.access_changes_every = {};
+  mix.old_versions_until = mix.access_changes_every = mix.quota_changes_every = {};
   mix.clients = 2;
   mix.watchers = 0;
   mix.keys = 4;

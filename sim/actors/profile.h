@@ -86,6 +86,8 @@ struct Mix : Setup, Load {
   std::optional<Duration> upgrade_from{};
   // About how often an operator changes the rules of compression; never, if zero.
   Duration compression_changes_every{};
+  // About how often an operator changes a quota, or a team runs into one; never, if zero.
+  Duration quota_changes_every{};
   // About how often a client calls etcd's API; never, if zero.
   Duration etcd_calls_every{};
   // About how often greedy clients send a burst; never, if zero.

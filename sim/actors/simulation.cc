@@ -13,6 +13,7 @@
 #include "sim/actors/memory_run.h"
 #include "sim/actors/operator.h"
 #include "sim/actors/placement_run.h"
+#include "sim/actors/quota_operator.h"
 #include "sim/actors/recovery_check.h"
 #include "sim/actors/stale_read_run.h"
 #include "sim/actors/steady_run.h"
@@ -94,6 +95,7 @@ class MixedRun {
     etcd_clients_.start();
     greedy_clients_.start();
     compression_operator_.start();
+    quota_operator_.start();
   }
 
   // Most branches last for an election and its consequences. Some outlast leases and the deadlines
@@ -121,6 +123,7 @@ class MixedRun {
   FaultInjector injector_{mix_, driver_, users_, choices_};
   Operator operator_{mix_, driver_, users_, choices_};
   CompressionOperator compression_operator_{mix_, driver_, users_, choices_};
+  QuotaOperator quota_operator_{mix_, driver_, users_, choices_};
   AimedFaults aimed_faults_{mix_, driver_, injector_, operator_, choices_};
   // The faults end with whichever comes first.
   Instant end_;

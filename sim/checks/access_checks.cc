@@ -302,7 +302,8 @@ bool AccessChecks::allows(const Request& request, raft::Index index) const {
     return rights.allows(caller, state != nullptr ? state->right : kv::Right::kUser);
   }
   if (const auto* query = std::get_if<kv::LeaseQuery>(&request.body)) {
-    return rights.allows_use(caller, model_.lease_owner(query->id, index).value_or(UserId()));
+    return rights.allows_use(caller, model_.lease_owner(query->id, index).value_or(UserId())) ||
+           (!query->keep_alive && rights.allows(caller, kv::Right::kOperate));
   }
   if (std::holds_alternative<raft::AdminRequest>(request.body)) {
     return rights.allows(caller, kv::Right::kOperate);
@@ -370,8 +371,8 @@ void AccessChecks::check_shown(const Request& request, const Outcome& outcome,
     check(range->readable == model_.rights(states.last).readable_parts(caller, keys), "read-rights",
           caller_at(caller, states.last) + " is shown wrong parts of a range");
   } else if (const auto* list = std::get_if<LeasesRead>(&outcome)) {
-    const bool root = model_.rights(states.last).allows(caller, kv::Right::kRoot);
-    bool right = root ? !list->owner : list->owner == caller.user;
+    const bool operates = model_.rights(states.last).allows(caller, kv::Right::kOperate);
+    bool right = operates ? !list->owner : list->owner == caller.user;
     for (auto at = list->leases.table().tree().begin(); at.valid(); at.next()) {
       const kv::Lease lease = *kv::Leases::lease_of(*at.item());
       right &= model_.lease_owner(lease.id, states.last) == lease.owner;
@@ -393,7 +394,8 @@ void AccessChecks::check_shown(const Request& request, const Outcome& outcome,
         if (state.lease != query.id || ++count > kKeysMost) continue;
         if (model_.rights(index).allows_read(caller, key)) keys.push_back(key);
       }
-      return keys == told->answer->keys && told->answer->more_keys == (count > kKeysMost);
+      return keys == told->answer->keys && told->answer->more_keys == (count > kKeysMost) &&
+             told->answer->owner == model_.lease_owner(query.id, index);
     };
     check(states.any(explains), "lease-rights",
           caller_at(caller, states.last) + " gets a wrong answer about a lease");

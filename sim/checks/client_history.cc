@@ -90,6 +90,7 @@ void History::returned(OperationId id, const Outcome& outcome, Instant now) {
   } else if (applied != nullptr && std::holds_alternative<AcquireLock>(operation.request)) {
     // The lock's queue could not take another entry.
     check(std::holds_alternative<kv::OverQuota>(applied->result) ||
+              std::holds_alternative<kv::QuotaExceeded>(applied->result) ||
               std::holds_alternative<kv::LeasesFull>(applied->result),
           "answers-the-request", "the answer to a lock request is that of a write");
     ++refused_;
@@ -139,9 +140,8 @@ void History::returned(OperationId id, const Outcome& outcome, Instant now) {
 // commands without effect, any entry with the same result explains the answer.
 void History::check_write(const Operation& operation, const kv::CommandResult& result) {
   const auto& command = std::get<kv::Command>(operation.request);
-  // A server refuses this command by itself until it has applied the raise of the level.
-  const auto* rules = std::get_if<kv::ChangeCompression>(&command.body);
-  if (rules != nullptr && rules->changes_single_prefixes() &&
+  // A server refuses such a command by itself until it has applied the raise of the level.
+  if (kv::is_too_new_for(command.body, {.feature_level = kv::kOldestPeerLevel}) &&
       std::holds_alternative<kv::InvalidCommand>(result))
     return;
   if (command.session) check_session(*command.session, result);

@@ -82,6 +82,8 @@ void LeaseChecks::committed(const kv::Command& command, const kv::CommandResult&
     }
   } else if (std::holds_alternative<kv::LeaseRevoked>(result)) {
     open_.erase(std::get<kv::RevokeLease>(command.body).id);
+  } else if (std::holds_alternative<kv::LeasesRevoked>(result)) {
+    std::erase_if(open_, [&](const auto& each) { return !model.has_lease(each.first); });
   } else if (std::holds_alternative<kv::LeasesExpired>(result)) {
     for (const kv::LeaseId id : std::get<kv::ExpireLeases>(command.body).leases) {
       const auto lease = open_.find(id);

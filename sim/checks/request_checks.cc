@@ -164,6 +164,7 @@ void RequestChecks::check_refusal(const Node& node, const Open& open, Refusal re
                               ? std::holds_alternative<kv::Delete>(command->body) ||
                                     std::holds_alternative<kv::DeleteRange>(command->body) ||
                                     std::holds_alternative<kv::RevokeLease>(command->body) ||
+                                    std::holds_alternative<kv::RevokeLeasesOf>(command->body) ||
                                     std::holds_alternative<kv::CloseSession>(command->body) ||
                                     std::holds_alternative<kv::Compact>(command->body)
                               : !std::holds_alternative<AcquireLock>(body);

@@ -25,13 +25,27 @@ constexpr std::array kMeasureNames = {"digest",
                                       "settings",
                                       "size as stored",
                                       "number of bytes saved in the history",
-                                      "use of the dictionaries"};
+                                      "use of the dictionaries",
+                                      "use of the quotas"};
 
 std::uint64_t hash_of_dictionary_uses(const kv::Store& store) {
   std::uint64_t hash = 0;
   for (const auto& [dictionary, items, last_undo] : store.compression().held()) {
     const std::uint64_t undo = last_undo > store.history().compacted() ? last_undo.value() : 0;
     hash = mix64(mix64(mix64(hash ^ dictionary->number()) ^ items) ^ undo);
+  }
+  return hash;
+}
+
+// These counters are in no digest, and a server that loads a snapshot counts again.
+std::uint64_t hash_of_quota_uses(const kv::Store& store) {
+  std::uint64_t hash = 0;
+  for (const auto& [prefix, limit, used] : store.quotas().of_prefixes())
+    hash = mix64(mix64(hash ^ used.bytes) ^ used.keys);
+  for (const kv::NumberedTable* table : {&store.leases().table(), &store.sessions().table()}) {
+    for (const auto& [owner, held] : table->by_owner())
+      hash = mix64(mix64(mix64(hash ^ owner.value()) ^ held.count) ^
+                   store.leases().key_count_of(owner));
   }
   return hash;
 }
@@ -60,7 +74,8 @@ StoreChecks::Measures StoreChecks::measures_of(const kv::Store& store) {
           kv::hash_settings(store.settings()),
           store.stored_bytes(),
           store.history().saved_bytes(),
-          hash_of_dictionary_uses(store)};
+          hash_of_dictionary_uses(store),
+          hash_of_quota_uses(store)};
 }
 
 void StoreChecks::applied(raft::Index index, const kv::CommandResult& result) const {
@@ -123,6 +138,7 @@ void StoreChecks::check_contents(const kv::Store& store, raft::Index index) cons
                session->ownership.owner == expected.owner,
            "a session");
   }
+  expect(model.has_quotas_of(store), "its quotas");
   expect(store.settings() == model.settings(), "its settings");
   store.tree().check_invariants();
   check(store.digest() == store.recomputed_digest(), "digest-recomputed",

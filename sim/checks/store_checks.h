@@ -25,7 +25,7 @@ class StoreChecks {
   void compare(const Replica& replica) const;
 
  private:
-  using Measures = std::array<std::uint64_t, 17>;
+  using Measures = std::array<std::uint64_t, 18>;
 
   static Measures measures_of(const kv::Store& store);
   void check_counts(const kv::Store& store, raft::Index index) const;

@@ -8,10 +8,15 @@
 namespace anchor::sim {
 namespace {
 
+using enum kv::QuotaExceeded::Resource;
+
 bool is_of_level_eight(const kv::CommandBody& body) {
   const auto* change = std::get_if<kv::ChangeCompression>(&body);
   if (change != nullptr) return change->added.size() + change->removed.size() > 0;
-  return std::holds_alternative<kv::DropHistory>(body);
+  return std::holds_alternative<kv::DropHistory>(body) ||
+         std::holds_alternative<kv::SetPrefixQuota>(body) ||
+         std::holds_alternative<kv::SetUserQuota>(body) ||
+         std::holds_alternative<kv::RevokeLeasesOf>(body);
 }
 
 }  // namespace
@@ -51,6 +56,7 @@ Model Model::restored(raft::Index first, std::uint64_t gap) const {
   model.next_lease_ = next_lease_ + gap;
   model.next_session_ = next_session_ + gap;
   model.settings_ = settings_;
+  model.prefix_quotas_ = prefix_quotas_;
   return model;
 }
 
@@ -105,6 +111,9 @@ kv::CommandResult Model::run(const kv::CommandBody& body) {
   if (const auto* command = std::get_if<kv::DropHistory>(&body)) return drop_history(*command);
   if (const auto* command = std::get_if<kv::GrantLease>(&body)) return grant(*command);
   if (const auto* command = std::get_if<kv::RevokeLease>(&body)) return revoke(*command);
+  if (const auto* command = std::get_if<kv::RevokeLeasesOf>(&body)) return revoke(*command);
+  if (const auto* command = std::get_if<kv::SetPrefixQuota>(&body)) return set_quota(*command);
+  if (const auto* command = std::get_if<kv::SetUserQuota>(&body)) return set_quota(*command);
   if (const auto* command = std::get_if<kv::ExpireLeases>(&body)) return expire(*command);
   if (const auto* command = std::get_if<kv::ExpireSessions>(&body)) return expire(*command);
   if (const auto* command = std::get_if<kv::CloseSession>(&body)) {
@@ -123,7 +132,7 @@ kv::CommandResult Model::run(const kv::CommandBody& body) {
     return kv::DigestJudged{judged->digest ? kv::DigestVerdict::kAgrees
                                            : kv::DigestVerdict::kNoMajority};
   }
-  if (sessions_.size() >= settings_.session_count) return kv::SessionsFull{};
+  if (auto refusal = refuse_one_more(kSessions)) return *std::move(refusal);
   if (size_bytes() >= settings_.quota_bytes) return kv::OverQuota{states_.back().revision};
   sessions_[next_session_] = {.owner = user_};
   const kv::SessionId id = next_session_;
@@ -156,6 +165,7 @@ kv::CommandResult Model::run_in_session(const kv::SessionWrite& write,
       std::holds_alternative<kv::ResultTooLarge>(result) ||
       std::holds_alternative<kv::LeaseUnknown>(result) ||
       std::holds_alternative<kv::LeasesFull>(result) || std::holds_alternative<kv::Unmet>(result) ||
+      std::holds_alternative<kv::QuotaExceeded>(result) ||
       std::holds_alternative<kv::InvalidCommand>(result)) {
     return result;
   }
@@ -184,9 +194,13 @@ kv::CommandResult Model::put(const kv::Put& put) {
                                before ? before->mod_revision : kv::Revision()};
   }
   if (put.lease != kv::LeaseId() && !takes_keys(put.lease)) return kv::LeaseUnknown{};
-  if (own && !has_own_lease(put.key) && leases_.size() >= settings_.lease_count) {
-    return kv::LeasesFull{};
+  if (own && !has_own_lease(put.key)) {
+    if (auto refusal = refuse_one_more(kLeases)) return *std::move(refusal);
+  } else if (own && lease_owner(before->lease, now()) != user_) {
+    if (auto exceeded = exceeded_user_quota(kLeases)) return *std::move(exceeded);
   }
+  if (auto exceeded = exceeded_quota({kv::PutOperation{put.key, put.value}}))
+    return *std::move(exceeded);
   const kv::ItemRef previous = item(put.key);
   const bool leased = own || put.lease != kv::LeaseId();
   if (!has_room(stored_bytes_of(put.key), stored_bytes(put.key.size(), put.value.size(), leased) +
@@ -232,7 +246,7 @@ bool Model::takes_keys(kv::LeaseId id) const {
 kv::CommandResult Model::grant(const kv::GrantLease& grant) {
   if (!is_valid_ttl(grant.ttl)) return kv::InvalidCommand{};
   if (leases_.contains(grant.id)) return kv::Unmet{kv::Unmet::Reason::kLeaseExists};
-  if (leases_.size() >= settings_.lease_count) return kv::LeasesFull{};
+  if (auto refusal = refuse_one_more(kLeases)) return *std::move(refusal);
   const bool chosen = grant.id != kv::LeaseId();
   if (!has_room(0, lease_bytes(chosen))) return kv::OverQuota{states_.back().revision};
   return kv::LeaseGranted{add_lease({.ttl = grant.ttl, .chosen = chosen}, grant.id), grant.ttl};

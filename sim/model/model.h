@@ -11,8 +11,7 @@
 #include <vector>
 
 #include "core/kv/commands/command.h"
-#include "core/kv/tables/compression.h"
-#include "core/kv/tables/leases.h"
+#include "core/kv/store/store_state.h"
 #include "core/raft/types/raft_types.h"
 #include "sim/model/rights.h"
 
@@ -43,6 +42,7 @@ class Model {
     Form form{};  // the newest that this value has had
   };
   using KeyValues = std::vector<std::pair<std::string, KeyValue>>;
+  using ValueSizes = std::map<std::string, std::size_t>;  // by key
   struct Login {
     std::string token_hash;
     std::uint64_t expires_s = 0;
@@ -93,6 +93,9 @@ class Model {
   const std::map<kv::LeaseId, Lease>& leases() const { return leases_; }
   kv::LeaseId next_lease() const { return next_lease_; }
   std::uint64_t size_bytes() const;
+  ValueSizes value_sizes() const;
+  // Returns whether the store has these quotas, and counts their use as the model does.
+  bool has_quotas_of(const kv::StoreState& store) const;
   std::uint64_t history_bytes() const { return history_bytes_; }
   const kv::Settings& settings() const { return settings_; }
   bool has_lease(kv::LeaseId id) const { return leases_.contains(id); }
@@ -193,6 +196,16 @@ class Model {
   static bool meets(const kv::Condition& condition, const std::optional<KeyValue>& state);
   bool holds(const kv::Compare& compare, raft::Index index) const;
 
+  kv::CommandResult set_quota(const kv::SetPrefixQuota& set);
+  kv::CommandResult set_quota(const kv::SetUserQuota& set);
+  kv::CommandResult revoke(const kv::RevokeLeasesOf& revoke);
+  std::optional<kv::QuotaExceeded> exceeded_quota(
+      const std::vector<kv::Operation>& operations) const;
+  // These three take kLeases or kSessions. The last two are for one more of the command's user.
+  std::uint64_t held_by(UserId user, kv::QuotaExceeded::Resource resource) const;
+  std::optional<kv::QuotaExceeded> exceeded_user_quota(kv::QuotaExceeded::Resource resource) const;
+  std::optional<kv::CommandResult> refuse_one_more(kv::QuotaExceeded::Resource resource) const;
+
   // Makes the values of the command's puts plain, and notes their forms for form_of_put(). Returns
   // the command's result if it must not run.
   std::optional<kv::CommandResult> expand_puts(kv::CommandBody& body);
@@ -238,6 +251,8 @@ class Model {
   std::map<kv::SessionId, Session> sessions_;
   kv::SessionId next_session_{1};
   kv::Settings settings_;
+  std::map<std::string, kv::KeyAmount> prefix_quotas_;  // the limits
+  std::map<UserId, kv::Quotas::OfUser> user_quotas_;    // also of removed users
   kv::Compression::Rules compression_rules_;
   std::map<std::uint64_t, kv::SharedDictionary> dictionaries_;  // by number
   // The compressed values of the command that is being applied, by key and plain value.

@@ -113,6 +113,7 @@ kv::CommandResult Model::transact(const kv::Transaction& transaction) {
     const bool attaches = put != nullptr && put->lease != kv::LeaseId() && !put->keeps_lease;
     if (attaches && !takes_keys(put->lease)) return kv::LeaseUnknown{};
   }
+  if (auto exceeded = exceeded_quota(path.operations)) return *std::move(exceeded);
   const auto [before, after] = growth_of_puts(path.operations);
   if (!has_room(before, after)) return kv::OverQuota{states_.back().revision};
   path.room -= previous;

@@ -283,7 +283,10 @@ bool Rights::allows(const kv::Command& command) const {
   }
   if (!enabled) return true;
   if (kv::only_leaders_propose(command.body)) return caller.is_server();
+  if (std::holds_alternative<kv::RevokeLeasesOf>(command.body)) return allows(caller, Right::kRoot);
   const bool operates = std::holds_alternative<kv::ChangeSettings>(command.body) ||
+                        std::holds_alternative<kv::SetPrefixQuota>(command.body) ||
+                        std::holds_alternative<kv::SetUserQuota>(command.body) ||
                         std::holds_alternative<kv::Compact>(command.body) ||
                         std::holds_alternative<kv::ChangeCompression>(command.body);
   bool allowed = allows(caller, operates ? Right::kOperate : Right::kUser);

@@ -52,6 +52,10 @@ bool same_fields(const Part& a, const Part& b) {
   if constexpr (requires { a.verdict; }) equal &= a.verdict == b.verdict;
   if constexpr (requires { a.values; }) equal &= a.values == b.values;
   if constexpr (requires { a.reason; }) equal &= a.reason == b.reason;
+  if constexpr (requires { a.but_for_reserve; }) equal &= a.but_for_reserve == b.but_for_reserve;
+  if constexpr (requires { a.resource; })
+    equal &= a.resource == b.resource && a.subject == b.subject && a.used == b.used &&
+             a.limit == b.limit;
   if constexpr (requires { a.name; })
     equal &= a.name == b.name && a.token_number == b.token_number && a.enabled == b.enabled;
   if constexpr (requires { a.results; })

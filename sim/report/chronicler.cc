@@ -116,8 +116,8 @@ Journal::Ending ending_of(const Outcome* outcome) {
   const bool done =
       holds_one_of<kv::PutDone, kv::DeleteDone, kv::RangeDeleted, kv::TransactionDone,
                    kv::SessionOpened, kv::SessionClosed, kv::SettingsChanged, kv::LeaseGranted,
-                   kv::LeaseRevoked, kv::AccessChanged, kv::CompactionDone, kv::LoggedIn>(
-          applied->result);
+                   kv::LeaseRevoked, kv::AccessChanged, kv::CompactionDone, kv::LoggedIn,
+                   kv::QuotaSet, kv::LeasesRevoked>(applied->result);
   return done ? kOk : kFailed;
 }
 

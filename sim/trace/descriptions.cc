@@ -55,7 +55,10 @@ std::string result_text(const kv::CommandResult& result) {
                                                       "ok",
                                                       "failed: the state does not allow it",
                                                       "ok",
-                                                      "failed: the dictionary was dropped"});
+                                                      "failed: the dictionary was dropped",
+                                                      "ok",
+                                                      "failed: over the quota of a prefix or user",
+                                                      "ok"});
   static_assert(kTexts.size() == std::variant_size_v<kv::CommandResult>);
   std::string text = kTexts.at(result.index());
   if (const auto* refused = std::get_if<kv::ChangeRefused>(&result))

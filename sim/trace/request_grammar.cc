@@ -304,6 +304,31 @@ void describe_part(Syntax& syntax, kv::ChangeCompression& change) {
   syntax.flag("retire", change.retires_dictionaries);
 }
 
+void describe_limit(Syntax& syntax, std::string_view name, std::optional<std::uint64_t>& limit) {
+  syntax.option_with(name, limit.has_value(), [&] {
+    if (syntax.reads()) limit = kv::kUnlimited;
+    if (!syntax.next_is("none", limit == kv::kUnlimited)) syntax.convert(*limit);
+  });
+}
+
+void describe_part(Syntax& syntax, kv::SetPrefixQuota& quota) {
+  syntax.operand(quota.prefix);
+  describe_limit(syntax, "bytes", quota.bytes);
+  describe_limit(syntax, "keys", quota.keys);
+}
+
+void describe_part(Syntax& syntax, kv::SetUserQuota& quota) {
+  syntax.operand(quota.user);
+  describe_limit(syntax, "leases", quota.leases);
+  describe_limit(syntax, "sessions", quota.sessions);
+}
+
+void describe_part(Syntax& syntax, kv::RevokeLeasesOf& revoke) {
+  std::uint64_t owner = revoke.owner.value();
+  syntax.operand(owner);
+  revoke.owner = UserId(owner);
+}
+
 // Commands of the servers themselves are only written, for reports.
 template <typename Part>
   requires std::same_as<Part, kv::AddDictionary> || std::same_as<Part, kv::DropDictionary>
@@ -472,7 +497,10 @@ std::string_view verb_of(const RequestBody& body) {
                        "add-dictionary",
                        "drop-dictionary",
                        "recompress",
-                       "drop-history"},
+                       "drop-history",
+                       "quota",
+                       "user-quota",
+                       "revoke-all"},
                       command->body);
   }
   if (const auto* read = std::get_if<Read>(&body))
@@ -498,7 +526,8 @@ const std::vector<RequestBody>& request_prototypes() {
     for (kv::CommandBody body : std::vector<kv::CommandBody>{
              kv::Put(), kv::Delete(), kv::DeleteRange(), kv::Transaction(), kv::OpenSession(),
              kv::CloseSession(), kv::ChangeSettings(), kv::GrantLease(), kv::RevokeLease(),
-             kv::Compact(), kv::LogIn(), kv::ChangeCompression()}) {
+             kv::Compact(), kv::LogIn(), kv::ChangeCompression(), kv::SetPrefixQuota(),
+             kv::SetUserQuota(), kv::RevokeLeasesOf()}) {
       all.emplace_back(kv::Command(std::move(body)));
     }
     for (kv::ChangeAccess change : std::vector<kv::ChangeAccess>{{kv::SetRole()},

@@ -48,6 +48,7 @@ enum class Stream : std::uint8_t {
   kStops,
   kLastMoments,
   kRefusals,
+  kQuotas,
   kCount,
 };
 

@@ -142,8 +142,9 @@ class OpenApi : public testing::Test {
     for (const ApiOperation& operation : api_.operations()) {
       if (!operation.needs_credentials()) continue;
       const bool of_range = operation.path == "/kv/" || operation.path == "/watch";
-      const std::string request =
-          operation.method + " " + operation.path_with(lease) + (of_range ? "?prefix=a" : "");
+      const std::string request = operation.method + " " + operation.path_with(lease) +
+                                  (of_range ? "?prefix=a" : "") +
+                                  (operation.path == "/quotas" ? "?writers_of=a" : "");
       take(operation, 401, answer_to(node.client_as(""), request));
       HttpAnswer guessed;
       eventually([&] {
@@ -169,6 +170,7 @@ class OpenApi : public testing::Test {
     alone[0].access().authorization = add_root(alone[0]).bearer;
     walk(alone[0], kOwnCredentials);
     walk(alone[0], kCompression);
+    walk(alone[0], kQuotas);
   }
 
   // Sends every operation to a server that has reached its limit of connections. The requests

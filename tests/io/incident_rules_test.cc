@@ -289,6 +289,8 @@ TEST(IncidentRules, FindingsOfTheVerdictAreIncidents) {
     s.set(kAll, {}, "writes", 0);
     s.set(2, {100}, "short_of_memory", 1);
   });
+  check({"leases", "shared_limit n1", "of the limit on leases"},
+        [](Stage& s) { s.set(1, {100, 110}, "near_lease_limit", 1); });
   check({"quota", "over_quota"}, [](Stage& s) { s.set(1, {100, 110}, "over_quota", 1); });
   check({"repair", "damage n2"}, [](Stage& s) {
     s.set(2, {100, 110}, "repairing", 1);

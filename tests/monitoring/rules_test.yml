@@ -433,6 +433,36 @@ tests:
           - {labels: '{alertname="AnchorQuotaNearlyReached", cluster="a"}', value: 1}
       - *cleared
 
+  - name: the leases are nearly used up
+    interval: 1m
+    input_series:
+      - *a1_up
+      - *a1_has_leader
+      - series: anchor_limit_used_ratio{cluster="a", instance="a1", limit="leases"}
+        values: 0.9x19 0.7x79
+      - series: anchor_limit_used_ratio{cluster="a", instance="a1", limit="sessions"}
+        values: 0.7x99
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 19m
+        exp_samples:
+          - {labels: '{alertname="AnchorLimitNearlyReached", cluster="a", limit="leases"}', value: 1}
+      - *cleared
+
+  - name: one team runs into its quota
+    interval: 1m
+    input_series:
+      - *a1_up
+      - *a1_has_leader
+      - series: anchor_http_requests_total{cluster="a", instance="a1", method="PUT", route="/kv/{key}", code="507"}
+        values: 0+600x99
+      - series: anchor_quota_refusals_total{cluster="a", instance="a1"}
+        values: 0+600x99
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 19m
+        exp_samples: []
+
   - name: the CA of all servers expires in 13 days, then in 15
     interval: 1m
     input_series:

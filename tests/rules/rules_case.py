@@ -76,6 +76,8 @@ def cluster_state(server, token=None):
     state |= {f"role:{item['name']}": item for item in get("/auth/roles")["roles"]}
     state |= {f"setting:{name}": value for name, value in get("/settings").items()}
     state |= {f"excluded:{item['prefix']}": True for item in get("/compression")["excluded"]}
+    for item in get("/quotas")["prefixes"]:
+        state[f"quota:{item['prefix']}"] = item["bytes_limit"], item["keys_limit"]
     for item in get("/members")["members"]:
         state[f"member:{item['id']}"] = item["address"], item["learner"]
     # An agent reports its backup when it likes.

@@ -45,6 +45,9 @@ struct CommandSize {
   }
   std::size_t operator()(const GrantLease& grant) const { return grant.id == LeaseId() ? 0 : 16; }
   std::size_t operator()(const RevokeLease&) const { return 0; }
+  std::size_t operator()(const RevokeLeasesOf&) const { return 0; }
+  std::size_t operator()(const SetPrefixQuota& quota) const { return 48 + quota.prefix.size(); }
+  std::size_t operator()(const SetUserQuota& quota) const { return 48 + quota.user.size(); }
   std::size_t operator()(const ExpireLeases& expire) const { return 40 + 8 * expire.leases.size(); }
   std::size_t operator()(const OpenSession&) const { return 0; }
   std::size_t operator()(const CloseSession&) const { return 0; }
@@ -84,6 +87,21 @@ bool is_extended(const CommandBody& body) {
   if (const auto* transaction = std::get_if<Transaction>(&body)) return is_extended(*transaction);
   if (const auto* grant = std::get_if<GrantLease>(&body)) return grant->id != LeaseId();
   return std::holds_alternative<Compact>(body) || std::holds_alternative<LogIn>(body);
+}
+
+bool is_too_new_for(const CommandBody& body, const Settings& settings) {
+  if (const auto* rules = std::get_if<ChangeCompression>(&body))
+    return rules->changes_single_prefixes() && !settings.has(Capability::kPrefixChanges);
+  if (std::holds_alternative<DropHistory>(body)) return !settings.has(Capability::kDropHistory);
+  return !settings.has(Capability::kQuotas) && (std::holds_alternative<SetPrefixQuota>(body) ||
+                                                std::holds_alternative<SetUserQuota>(body) ||
+                                                std::holds_alternative<RevokeLeasesOf>(body));
+}
+
+bool refuses_share(const CommandResult& answer) {
+  if (const auto* full = std::get_if<LeasesFull>(&answer)) return full->but_for_reserve;
+  if (const auto* full = std::get_if<SessionsFull>(&answer)) return full->but_for_reserve;
+  return std::holds_alternative<QuotaExceeded>(answer);
 }
 
 bool only_leaders_propose(const CommandBody& body) {

@@ -20,6 +20,7 @@
 #include "core/kv/types/settings.h"
 #include "core/kv/users/access.h"
 #include "core/kv/users/logins.h"
+#include "core/kv/users/quotas.h"
 
 namespace anchor::kv {
 
@@ -89,6 +90,14 @@ struct RevokeLease {
   LeaseId id;
 
   friend bool operator==(const RevokeLease&, const RevokeLease&) = default;
+};
+
+// Ends all leases of a user, who may have been removed, and deletes their keys in one revision.
+// Needs Capability::kQuotas.
+struct RevokeLeasesOf {
+  UserId owner;  // neither zero nor kUnknownHolder
+
+  friend bool operator==(const RevokeLeasesOf&, const RevokeLeasesOf&) = default;
 };
 
 // Ends leases that have expired by the clock of the leader of `term`. Invalid in an entry of
@@ -212,7 +221,7 @@ using CommandBody =
     LargeVariant<Put, Delete, DeleteRange, Transaction, OpenSession, CloseSession, ExpireSessions,
                  ChangeSettings, CheckDigest, JudgeDigest, GrantLease, RevokeLease, ExpireLeases,
                  ChangeAccess, Compact, LogIn, ChangeCompression, AddDictionary, DropDictionary,
-                 Recompress, DropHistory>;
+                 Recompress, DropHistory, SetPrefixQuota, SetUserQuota, RevokeLeasesOf>;
 
 // Calls `visit` with each Put or PutOperation in a CommandBody or a Transaction, also nested ones.
 template <typename Body, typename Visit>
@@ -243,6 +252,10 @@ bool may_grow(const CommandBody& body);
 // Returns whether the command has parts that only Capability::kExtendedCommands knows. Without it
 // the command is invalid.
 bool is_extended(const CommandBody& body);
+
+// Returns whether the command is new in feature level 8, and these settings have a lower level. It
+// is then invalid.
+bool is_too_new_for(const CommandBody& body, const Settings& settings);
 
 // Makes a write part of a session. It runs if `sequence` is the session's last number plus one. If
 // the last number is repeated, the first answer is returned; any other number is out of order.
@@ -315,6 +328,11 @@ struct LeaseRevoked {
   Revision revision;
   std::uint64_t deleted = 0;  // keys
 };
+struct LeasesRevoked {
+  Revision revision;
+  std::uint64_t count = 0;    // leases
+  std::uint64_t deleted = 0;  // keys
+};
 struct LeasesExpired {
   Revision revision;
   std::uint64_t count = 0;    // leases
@@ -381,10 +399,14 @@ struct SessionExpired {};
 struct SessionOutOfOrder {
   std::uint64_t last_sequence = 0;
 };
-struct SessionsFull {};
+struct SessionsFull {
+  bool but_for_reserve = false;  // which is kept for other users
+};
 // The lease does not exist, has ended, or was granted for one key only.
 struct LeaseUnknown {};
-struct LeasesFull {};
+struct LeasesFull {
+  bool but_for_reserve = false;
+};
 // The payload is not a valid command. Apply is total, so this has an answer too.
 struct InvalidCommand {};
 
@@ -394,7 +416,12 @@ using CommandResult =
                  OverQuota, SessionUnknown, SessionExpired, SessionOutOfOrder, SessionsFull,
                  ResultTooLarge, InvalidCommand, LeaseGranted, LeaseRevoked, LeasesExpired,
                  LeaseUnknown, LeasesFull, AccessChanged, ChangeRefused, Denied, CompactionDone,
-                 LoggedIn, Unmet, CompressionChanged, DictionaryDropped>;
+                 LoggedIn, Unmet, CompressionChanged, DictionaryDropped, QuotaSet, QuotaExceeded,
+                 LeasesRevoked>;
+
+// Returns whether the answer refuses one team more than its share, while the cluster has room for
+// the others. That is no trouble of the cluster.
+bool refuses_share(const CommandResult& answer);
 
 // Returns the items that the answer to a write in a session shows. Some may be null.
 std::vector<ItemRef> items_in(const CommandResult& answer);

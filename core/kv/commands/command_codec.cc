@@ -1,6 +1,7 @@
 #include "core/kv/commands/command.h"
 
 #include "core/kv/commands/compression_codec.h"
+#include "core/kv/commands/quota_codec.h"
 #include "core/kv/types/item_codec.h"
 #include "core/kv/users/access_codec.h"
 #include "core/wire/flat_message.h"
@@ -172,6 +173,9 @@ struct CommandWriter {
   void operator()(const DropDictionary& drop) { builder.setDropDictionary(drop.number); }
   void operator()(const Recompress& recompress) { write_command(builder, recompress); }
   void operator()(const DropHistory& drop) { builder.setDropHistory(drop.through.value()); }
+  void operator()(const SetPrefixQuota& quota) { write_quota(builder.initSetPrefixQuota(), quota); }
+  void operator()(const SetUserQuota& quota) { write_quota(builder.initSetUserQuota(), quota); }
+  void operator()(const RevokeLeasesOf& revoke) { builder.setRevokeLeasesOf(revoke.owner.value()); }
   void operator()(const CheckDigest& check) { builder.setCheckDigest(check.number); }
   void operator()(const JudgeDigest& judge) {
     auto to = builder.initJudgeDigest();
@@ -407,6 +411,12 @@ Result<CommandBody> read_body(proto::Command::Reader from, const Bytes& buffer) 
       return GrantLease{duration_of(from.getGrantLeaseUs())};
     case proto::Command::REVOKE_LEASE:
       return RevokeLease{LeaseId(from.getRevokeLease())};
+    case proto::Command::REVOKE_LEASES_OF:
+      return RevokeLeasesOf{UserId(from.getRevokeLeasesOf())};
+    case proto::Command::SET_PREFIX_QUOTA:
+      return read_quota(from.getSetPrefixQuota());
+    case proto::Command::SET_USER_QUOTA:
+      return read_quota(from.getSetUserQuota());
     case proto::Command::EXPIRE_LEASES:
       return read_expire_leases(from.getExpireLeases());
     case proto::Command::OPEN_SESSION:

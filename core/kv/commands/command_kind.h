@@ -29,7 +29,10 @@ inline const char* kind_name(const CommandBody& body) {
                                      "add_dictionary",
                                      "drop_dictionary",
                                      "recompress",
-                                     "drop_history"};
+                                     "drop_history",
+                                     "set_prefix_quota",
+                                     "set_user_quota",
+                                     "revoke_leases_of_user"};
   static_assert(kNames.size() == std::variant_size_v<CommandBody>);
   return kNames[body.index()];
 }

@@ -26,6 +26,8 @@ Result<LeaseAnswer> read_answer(proto::LeaseAnswer::Reader from) {
         lease.keys.emplace_back(anchor::as_text(wire::as_view(key)));
       }
       lease.more_keys = status.getMoreKeys();
+      lease.owner = UserId(status.getOwner());
+      lease.owner_name = anchor::as_text(wire::as_view(status.getOwnerName()));
       return LeaseAnswer(std::move(lease));
     }
   }
@@ -51,8 +53,9 @@ Result<LeaseQuery> decode_lease_query(const Bytes& bytes) {
 }
 
 Bytes encode_lease_answer(const LeaseAnswer& answer) {
-  std::size_t size = 96;
+  std::size_t size = 120;
   if (answer) {
+    size += answer->owner_name.size();
     for (const std::string& key : answer->keys) size += 16 + key.size();
   }
   wire::FlatBuilder builder(0, size);
@@ -67,6 +70,8 @@ Bytes encode_lease_answer(const LeaseAnswer& answer) {
   auto keys = status.initKeys(static_cast<unsigned>(answer->keys.size()));
   for (unsigned i = 0; i < keys.size(); ++i) keys.set(i, wire::as_data(answer->keys[i]));
   status.setMoreKeys(answer->more_keys);
+  status.setOwner(answer->owner.value());
+  if (!answer->owner_name.empty()) status.setOwnerName(wire::as_data(answer->owner_name));
   return builder.finish();
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/caller.h"
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/kv/types/kv_types.h"
@@ -29,6 +30,9 @@ struct LeaseStatus {
   // The keys attached to the lease, in order; only the first ones if there are many.
   std::vector<std::string> keys{};
   bool more_keys = false;
+  // Both are absent from the answer to a renewal. The name is empty unless the user exists.
+  UserId owner{};
+  std::string owner_name{};
 
   friend bool operator==(const LeaseStatus&, const LeaseStatus&) = default;
 };

@@ -88,7 +88,23 @@ struct ResultWriter {
     to.setDeleted(expired.deleted);
   }
   void operator()(const LeaseUnknown&) { builder.setLeaseUnknown(); }
-  void operator()(const LeasesFull&) { builder.setLeasesFull(); }
+  void operator()(const LeasesFull& full) {
+    full.but_for_reserve ? builder.setLeasesReserved() : builder.setLeasesFull();
+  }
+  void operator()(const LeasesRevoked& revoked) {
+    auto to = builder.initLeasesRevoked();
+    to.setRevision(revoked.revision.value());
+    to.setCount(revoked.count);
+    to.setDeleted(revoked.deleted);
+  }
+  void operator()(const QuotaSet&) { builder.setQuotaSet(); }
+  void operator()(const QuotaExceeded& exceeded) {
+    auto to = builder.initQuotaExceeded();
+    to.setResource(std::to_underlying(exceeded.resource));
+    to.setSubject(wire::as_data(exceeded.subject));
+    to.setUsed(exceeded.used);
+    to.setLimit(exceeded.limit);
+  }
   void operator()(const SessionOpened& opened) {
     auto to = builder.initSessionOpened();
     to.setSession(opened.id.value());
@@ -138,7 +154,9 @@ struct ResultWriter {
   void operator()(const SessionOutOfOrder& order) {
     builder.setSessionOutOfOrder(order.last_sequence);
   }
-  void operator()(const SessionsFull&) { builder.setSessionsFull(); }
+  void operator()(const SessionsFull& full) {
+    full.but_for_reserve ? builder.setSessionsReserved() : builder.setSessionsFull();
+  }
   void operator()(const ResultTooLarge&) { builder.setResultTooLarge(); }
   void operator()(const InvalidCommand&) { builder.setInvalidCommand(); }
 };
@@ -263,10 +281,16 @@ CommandResult read_lease_result(proto::CommandResult::Reader from) {
                            .count = expired.getCount(),
                            .deleted = expired.getDeleted()};
     }
+    case proto::CommandResult::LEASES_REVOKED: {
+      const auto revoked = from.getLeasesRevoked();
+      return LeasesRevoked{.revision = Revision(revoked.getRevision()),
+                           .count = revoked.getCount(),
+                           .deleted = revoked.getDeleted()};
+    }
     case proto::CommandResult::LEASE_UNKNOWN:
       return LeaseUnknown{};
     default:
-      return LeasesFull{};
+      return LeasesFull{.but_for_reserve = from.isLeasesReserved()};
   }
 }
 
@@ -289,7 +313,7 @@ CommandResult read_session_result(proto::CommandResult::Reader from) {
     case proto::CommandResult::SESSION_OUT_OF_ORDER:
       return SessionOutOfOrder{from.getSessionOutOfOrder()};
     default:
-      return SessionsFull{};
+      return SessionsFull{.but_for_reserve = from.isSessionsReserved()};
   }
 }
 
@@ -319,6 +343,13 @@ Result<CommandResult> read_extended_result(proto::CommandResult::Reader from) {
   const Unmet::Reason reason{from.getUnmet()};
   if (reason <= Unmet::Reason::kLeaseExists) return Unmet{reason};
   return failure("this version does not support this kind of refusal");
+}
+
+Result<CommandResult> read_quota_exceeded(proto::QuotaExceeded::Reader from) {
+  const QuotaExceeded::Resource resource{from.getResource()};
+  if (resource > QuotaExceeded::Resource::kSessions)
+    return failure("this version does not support this kind of quota");
+  return QuotaExceeded{resource, as_string(from.getSubject()), from.getUsed(), from.getLimit()};
 }
 
 DeleteDone read_delete_done(proto::CommandResult::DeleteDone::Reader done) {
@@ -351,6 +382,8 @@ Result<CommandResult> read_result(proto::CommandResult::Reader from) {
     case proto::CommandResult::LEASES_EXPIRED:
     case proto::CommandResult::LEASE_UNKNOWN:
     case proto::CommandResult::LEASES_FULL:
+    case proto::CommandResult::LEASES_RESERVED:
+    case proto::CommandResult::LEASES_REVOKED:
       return read_lease_result(from);
     case proto::CommandResult::SESSION_OPENED:
     case proto::CommandResult::SESSION_CLOSED:
@@ -359,7 +392,12 @@ Result<CommandResult> read_result(proto::CommandResult::Reader from) {
     case proto::CommandResult::SESSION_EXPIRED:
     case proto::CommandResult::SESSION_OUT_OF_ORDER:
     case proto::CommandResult::SESSIONS_FULL:
+    case proto::CommandResult::SESSIONS_RESERVED:
       return read_session_result(from);
+    case proto::CommandResult::QUOTA_SET:
+      return QuotaSet{};
+    case proto::CommandResult::QUOTA_EXCEEDED:
+      return read_quota_exceeded(from.getQuotaExceeded());
     case proto::CommandResult::SETTINGS_CHANGED:
       return read_settings_changed(from);
     case proto::CommandResult::DIGEST_NOTED:

@@ -79,7 +79,9 @@ Cost cost_of(const Store& store, const CommandBody& body, std::size_t size_bytes
     cost.saved_bytes = saved_bytes;
     return cost;
   }
-  if (!std::holds_alternative<DeleteRange>(body) && !std::holds_alternative<RevokeLease>(body))
+  if (!std::holds_alternative<DeleteRange>(body) && !std::holds_alternative<RevokeLease>(body) &&
+      !std::holds_alternative<RevokeLeasesOf>(body) &&
+      !std::holds_alternative<SetPrefixQuota>(body))
     return least;
   return {.work = least.work + store.work_of(body), .scans = 1};
 }

@@ -6,6 +6,8 @@
 #include <string>
 
 #include "core/base/assert.h"
+#include "core/kv/store/quota_checks.h"
+#include "core/kv/store/quota_setting.h"
 #include "core/kv/store/store_rights.h"
 #include "core/kv/store/transaction_run.h"
 
@@ -53,10 +55,10 @@ std::expected<std::vector<std::string>, ChangeRefused> with_changes(
                                          " prefixes can be excluded; use fewer and shorter ones"});
 }
 
-template <typename Body>
+template <typename Run = Writing, typename Body>
 CommandResult run_whole(StoreState& store, const Body& command) {
   Work work = Work::unlimited();
-  return *Writing(store).run_slice(command, work);
+  return *Run(store).run_slice(command, work);
 }
 
 }  // namespace
@@ -87,15 +89,7 @@ std::optional<CommandResult> Store::refuse(const Command& command) const {
   if (!settings_.has(Capability::kExtendedCommands) && is_extended(command.body)) {
     return InvalidCommand{};
   }
-  if (std::holds_alternative<DropHistory>(command.body) &&
-      !settings_.has(Capability::kDropHistory)) {
-    return InvalidCommand{};
-  }
-  const auto* rules = std::get_if<ChangeCompression>(&command.body);
-  if (rules != nullptr && rules->changes_single_prefixes() &&
-      !settings_.has(Capability::kPrefixChanges)) {
-    return InvalidCommand{};
-  }
+  if (is_too_new_for(command.body, settings_)) return InvalidCommand{};
   const auto* change = std::get_if<ChangeAccess>(&command.body);
   if (change != nullptr && change->is_of_own_credential() &&
       !settings_.has(Capability::kOwnCredentials)) {
@@ -137,6 +131,13 @@ CommandResult Store::run(const CommandBody& body, const Caller& caller) {
     CommandResult operator()(const GrantLease& command) { return store.grant_lease(command, user); }
     CommandResult operator()(const RevokeLease& command) { return run_whole(store, command); }
     CommandResult operator()(const ExpireLeases& command) { return run_whole(store, command); }
+    CommandResult operator()(const RevokeLeasesOf& command) { return run_whole(store, command); }
+    CommandResult operator()(const SetPrefixQuota& command) {
+      return run_whole<QuotaSetting>(store, command);
+    }
+    CommandResult operator()(const SetUserQuota& command) {
+      return QuotaSetting(store).run(command);
+    }
     CommandResult operator()(const OpenSession&) { return store.open_session(user); }
     CommandResult operator()(const CloseSession& command) { return store.close_session(command); }
     CommandResult operator()(const ExpireSessions& command) {
@@ -178,10 +179,11 @@ CommandResult Store::put(const Put& command, UserId user) {
     return ConditionFailed{revision_, mod_revision_of(current)};
   }
   if (command.lease != LeaseId() && !takes_keys(command.lease)) return LeaseUnknown{};
-  // If the key has a lease of its own already, the new one replaces it, and the number stays the
-  // same.
-  const bool one_more = own_lease && !has_own_lease(command.key);
-  if (one_more && leases_.size() >= settings_.lease_count) return LeasesFull{};
+  if (own_lease) {
+    if (auto refusal = refuse_lease(*this, user, own_lease_of(command.key)))
+      return *std::move(refusal);
+  }
+  if (auto exceeded = exceeded_quota(*this, command)) return *std::move(exceeded);
   if (!has_room(growth_if_new(command)) && !has_room(growth_of(command))) {
     return OverQuota{revision_};
   }
@@ -260,9 +262,13 @@ CommandResult Store::change_access(const ChangeAccess& command, const Caller& ca
                          "a name with ':' needs feature level 5: upgrade all servers, then run "
                          "'anchorctl settings feature_level=5', which cannot be undone"};
   }
+  const auto* remove = std::get_if<RemoveUser>(&command.change);
+  const User* user = remove != nullptr ? access_.find_user(remove->name) : nullptr;
+  const UserId removed = user != nullptr ? user->id : UserId();
   auto changed =
       access_.apply({command.change, command.as_etcd && settings_.follows_etcd()}, caller);
   if (!changed) return std::move(changed.error());
+  if (remove != nullptr) quotas_.set(removed, {});
   return *std::move(changed);
 }
 
@@ -270,7 +276,7 @@ CommandResult Store::grant_lease(const GrantLease& command, UserId user) {
   if (!valid_ttl(command.ttl)) return InvalidCommand{};
   const bool chosen = command.id != LeaseId();
   if (chosen && leases_.find(command.id)) return Unmet{Unmet::Reason::kLeaseExists};
-  if (leases_.size() >= settings_.lease_count) return LeasesFull{};
+  if (auto refusal = refuse_lease(*this, user)) return *std::move(refusal);
   const std::uint64_t bytes = Leases::lease_bytes() + (chosen ? kNumberBytes : 0);
   if (!has_room({.before = 0, .after = bytes})) return OverQuota{revision_};
   if (!chosen) return LeaseGranted{leases_.grant(command.ttl, false, user), command.ttl};
@@ -390,6 +396,13 @@ std::uint64_t Store::work_of(const CommandBody& body) const {
   if (const auto* erase = std::get_if<DeleteRange>(&body)) {
     return Work::kPerErasedKey * count(erase->range);
   }
+  if (const auto* quota = std::get_if<SetPrefixQuota>(&body))
+    return QuotaSetting::work_of(*this, *quota);
+  if (const auto* revoke = std::get_if<RevokeLeasesOf>(&body)) {
+    const std::uint64_t held = leases_.table().held_by(revoke->owner).count;
+    return (held > 0 ? Work::kPerReadItem * leases_.size() : 0) +
+           Work::kPerKeyOfLease * (held + leases_.key_count_of(revoke->owner));
+  }
   std::uint64_t keys = 0;
   if (const auto* revoke = std::get_if<RevokeLease>(&body)) {
     keys = leases_.key_count(revoke->id);
@@ -439,7 +452,8 @@ void Store::record_in_session(const SessionWrite& write, const CommandResult& re
   const bool refused =
       std::holds_alternative<OverQuota>(result) || std::holds_alternative<ResultTooLarge>(result) ||
       std::holds_alternative<LeaseUnknown>(result) || std::holds_alternative<LeasesFull>(result) ||
-      std::holds_alternative<InvalidCommand>(result) || std::holds_alternative<Unmet>(result);
+      std::holds_alternative<InvalidCommand>(result) || std::holds_alternative<Unmet>(result) ||
+      std::holds_alternative<QuotaExceeded>(result);
   if (refused) return;
   sessions_.record(write.session, write.sequence, encode_result(result).view(), caller.user);
 }
@@ -462,7 +476,7 @@ Growth Store::growth_in_session(const CommandBody& body) const {
 }
 
 CommandResult Store::open_session(UserId user) {
-  if (sessions_.size() >= settings_.session_count) return SessionsFull{};
+  if (auto refusal = refuse_session(*this, user)) return *std::move(refusal);
   if (size_bytes() >= settings_.quota_bytes) return OverQuota{revision_};
   const auto ttl =
       Duration(std::chrono::milliseconds(static_cast<Duration::rep>(settings_.session_ttl_ms)));
@@ -507,6 +521,7 @@ void Store::drop_keys() {
   item_hashes_ = item_bytes_ = 0;
   history_ = History(revision_);
   leases_ = {};
+  quotas_.drop_keys();
   compression_.drop_all();
 }
 

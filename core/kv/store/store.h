@@ -40,8 +40,8 @@ class Store : public StoreState {
   // Turns this state into that of a restored cluster. Drops history, sessions and logins, and skips
   // `gap` revisions, lease ids and session ids, which clients of the old cluster may have seen.
   void skip_ahead(std::uint64_t gap);
-  // Drops the keys, their history, the leases and the dictionaries, but keeps the users and the
-  // settings. The state is then that of no other replica, and must be replaced.
+  // Drops the keys, their history, the leases and the dictionaries, but keeps the users, the
+  // quotas and the settings. The state is then that of no other replica, and must be replaced.
   void drop_keys();
   // Has the effect of the command with kv::raise_to_lowest_level() if the level is below
   // kLowestLevel, and none otherwise. It is for states that are not replicated yet.

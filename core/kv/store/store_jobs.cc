@@ -7,7 +7,7 @@ namespace anchor::kv {
 std::optional<CommandResult> ApplyJob::advance(Work& work) {
   const CommandBody& body = command_.body;
   const std::optional<SessionWrite>& session = command_.session;
-  if (!transaction_ && !writing_) {
+  if (!transaction_ && !writing_ && !quota_) {
     auto answer = store_.refuse(command_);
     if (!answer && session) answer = store_.answer_from_session(*session, body);
     if (answer) return answer;
@@ -15,8 +15,11 @@ std::optional<CommandResult> ApplyJob::advance(Work& work) {
       transaction_ = std::make_unique<TransactionRun>(store_, *transaction, session);
     } else if (std::holds_alternative<DeleteRange>(body) ||
                std::holds_alternative<RevokeLease>(body) ||
+               std::holds_alternative<RevokeLeasesOf>(body) ||
                std::holds_alternative<ExpireLeases>(body)) {
       writing_ = std::make_unique<Writing>(store_);
+    } else if (std::holds_alternative<SetPrefixQuota>(body)) {
+      quota_ = std::make_unique<QuotaSetting>(store_);
     } else {
       return store_.apply(command_);  // the other commands are never large
     }
@@ -29,6 +32,8 @@ std::optional<CommandResult> ApplyJob::advance(Work& work) {
 std::optional<CommandResult> ApplyJob::run_slice(Work& work) {
   const CommandBody& body = command_.body;
   if (transaction_) return transaction_->advance(work);
+  if (quota_) return quota_->run_slice(std::get<SetPrefixQuota>(body), work);
+  if (const auto* all = std::get_if<RevokeLeasesOf>(&body)) return writing_->run_slice(*all, work);
   if (const auto* erase = std::get_if<DeleteRange>(&body)) return writing_->run_slice(*erase, work);
   if (const auto* lease = std::get_if<RevokeLease>(&body)) return writing_->run_slice(*lease, work);
   return writing_->run_slice(std::get<ExpireLeases>(body), work);

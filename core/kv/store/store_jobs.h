@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 
+#include "core/kv/store/quota_setting.h"
 #include "core/kv/store/store.h"
 #include "core/kv/store/transaction_run.h"
 
@@ -33,6 +34,7 @@ class ApplyJob {
   // One of them is set from the first slice on.
   std::unique_ptr<TransactionRun> transaction_;
   std::unique_ptr<Writing> writing_;
+  std::unique_ptr<QuotaSetting> quota_;
 };
 
 // Does what Store::evaluate() does. Requires: Store::refuse_to_evaluate() returns nullopt.

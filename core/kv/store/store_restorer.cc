@@ -1,5 +1,6 @@
 #include "core/kv/store/store_restorer.h"
 
+#include <algorithm>
 #include <string>
 
 namespace anchor::kv {
@@ -103,6 +104,23 @@ Result<void> Store::Restorer::set_compaction(Revision revision) {
   return {};
 }
 
+Result<void> Store::Restorer::set_quotas(QuotaList quotas) {
+  if (!quotas.empty() && !store_.settings_.has(Capability::kQuotas))
+    return failure("a quota needs feature level 8");
+  quotas_ = std::move(quotas);
+  return {};
+}
+
+Result<void> Store::Restorer::apply_quotas() {
+  const auto is_set = [this](const auto& command) {
+    return std::holds_alternative<QuotaSet>(store_.run(command, Caller::server()));
+  };
+  if (std::ranges::all_of(quotas_.of_prefixes, is_set) &&
+      std::ranges::all_of(quotas_.of_users, is_set))
+    return {};
+  return impossible("a quota");
+}
+
 Result<Store> Store::Restorer::finish() {
   auto changes = changes_of(std::move(undos_), store_.tree_);
   if (!changes) return failure("its changes do not result in its keys");
@@ -121,6 +139,7 @@ Result<Store> Store::Restorer::finish() {
   if (access.has_used_etcd_rules() && !store_.settings_.has(Capability::kEtcdRules))
     return failure("a user or a role needs feature level 6");
   store_.access_ = std::move(access);
+  TRY(apply_quotas());
   left_.clear();
   return std::move(store_);
 }

@@ -39,17 +39,21 @@ class Store::Restorer {
   void add_access_record(ItemRef record) { access_records_.push_back(std::move(record)); }
   Result<void> add_login(ItemRef login);
   Result<void> set_compaction(Revision revision);
+  // They apply even if the keys or users have more than they allow.
+  Result<void> set_quotas(QuotaList quotas);
 
   // Returns the store; its digest is that of the added elements. Call once.
   Result<Store> finish();
 
  private:
   Result<void> check(const Change& change) const;
+  Result<void> apply_quotas();
 
   Store store_;
   std::vector<Undo> undos_;
   ItemRef last_;
   std::vector<ItemRef> access_records_;
+  QuotaList quotas_;
   // The item that the newest change of each key left. The key's next change shares it.
   std::map<std::string_view, ItemRef> left_;
 };

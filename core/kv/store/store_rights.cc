@@ -114,6 +114,9 @@ struct RightsCheck {
   void operator()(const Compact&) { need(Right::kOperate); }
   void operator()(const ChangeSettings&) { need(Right::kOperate); }
   void operator()(const ChangeCompression&) { need(Right::kOperate); }
+  void operator()(const SetPrefixQuota&) { need(Right::kOperate); }
+  void operator()(const SetUserQuota&) { need(Right::kOperate); }
+  void operator()(const RevokeLeasesOf&) { need(Right::kRoot); }
   void operator()(const ChangeAccess& change) { need(change); }
 
   void operator()(const ExpireLeases&) { need_server(); }

@@ -93,11 +93,11 @@ bool StoreState::takes_keys(LeaseId id) const {
   return lease && !lease->of_key;
 }
 
-bool StoreState::has_own_lease(std::string_view key) const {
+std::optional<Lease> StoreState::own_lease_of(std::string_view key) const {
   const ItemRef* item = tree_.find(key);
-  if (item == nullptr) return false;
+  if (item == nullptr) return std::nullopt;
   const auto lease = leases_.find((*item)->lease());
-  return lease && lease->of_key;
+  return lease && lease->of_key ? lease : std::nullopt;
 }
 
 // --- Writing ------------------------------------------------------------------------------------
@@ -162,6 +162,20 @@ std::optional<CommandResult> Writing::run_slice(const RevokeLease& command, Work
   return LeaseRevoked{finish(), erased_keys_};
 }
 
+std::optional<CommandResult> Writing::run_slice(const RevokeLeasesOf& command, Work& work) {
+  if (command.owner == UserId() || command.owner == kUnknownHolder) return InvalidCommand{};
+  const NumberedTable& table = store_.leases_.table();
+  while (table.held_by(command.owner).count > 0) {
+    Tree::Cursor at = table.from(next_lease_.value());
+    for (; !work.exhausted() && Ownership::of(*at.item()).owner != command.owner; at.next())
+      work.spend(Work::kPerReadItem);
+    next_lease_ = LeaseId(NumberedTable::number_of(*at.item()));
+    if (work.exhausted() || !end_lease(next_lease_, work)) return std::nullopt;
+    work.spend(Work::kPerKeyOfLease);
+  }
+  return LeasesRevoked{finish(), ended_leases_, erased_keys_};
+}
+
 // All leases end in one revision, regardless of their keys. A later slice no longer finds those
 // that have ended.
 std::optional<CommandResult> Writing::run_slice(const ExpireLeases& command, Work& work) {
@@ -179,6 +193,7 @@ void Writing::record(ItemRef before, ItemRef after) {
   store_.item_hashes_ += (after ? after->hash() : 0) - (before ? before->hash() : 0);
   store_.item_bytes_ += (after ? item_bytes(*after) : 0) - (before ? item_bytes(*before) : 0);
   store_.leases_.replace_key(before, after);
+  store_.quotas_.replace_key(before, after);
   if (after) store_.compression_.count(*after);
   if (before) {
     store_.compression_.uncount(*before);
@@ -205,7 +220,7 @@ void StoreState::limit_history() {
   history_.compact(settings_.history_revisions, settings_.history_bytes, keeps_newest);
 }
 
-// --- The quota ----------------------------------------------------------------------------------
+// --- The cluster's quota ------------------------------------------------------------------------
 
 // Writes that do not need more space are allowed above the quota too. Otherwise clients could not
 // reduce the amount of data.
@@ -226,7 +241,7 @@ std::uint64_t StoreState::counted_bytes_of(std::string_view key) const {
   if (item == nullptr) return 0;
   const bool leased = (*item)->lease() != LeaseId();
   return counted_bytes(key.size(), (*item)->value_size(), leased) +
-         (leased && has_own_lease(key) ? Leases::lease_bytes() : 0);
+         (leased && own_lease_of(key) ? Leases::lease_bytes() : 0);
 }
 
 std::size_t StoreState::kept_bytes_of(const PutOperation& put) const {
@@ -240,7 +255,7 @@ std::size_t StoreState::value_bytes_of(const PutOperation& put) const {
 }
 
 Growth StoreState::growth_of(const PutOperation& put) const {
-  const bool keeps_own_lease = put.keeps_lease && has_own_lease(put.key);
+  const bool keeps_own_lease = put.keeps_lease && own_lease_of(put.key);
   return {.before = counted_bytes_of(put.key),
           .after = counted_bytes(put.key.size(), value_bytes_of(put), put.lease != LeaseId()) +
                    (keeps_own_lease ? Leases::lease_bytes() : 0)};
@@ -284,6 +299,7 @@ struct Parts {
   std::uint64_t settings = 0;
   std::uint64_t access = 0;
   std::uint64_t logins = 0;
+  std::uint64_t quotas = 0;
   std::optional<std::uint64_t> compression;
   Revision compaction;
   DigestCheck check;
@@ -300,6 +316,7 @@ std::uint64_t digest_of(const Parts& parts) {
   // While the parts of later feature levels are unused, the digest is the same as at level 1.
   if (parts.access != 0) digest = mix64(digest ^ parts.access);
   if (parts.logins != 0) digest = mix64(digest ^ parts.logins);
+  if (parts.quotas != 0) digest = mix64(digest - parts.quotas);
   if (parts.compression) digest = mix64(digest ^ *parts.compression);
   if (parts.compaction != Revision()) digest = mix64(digest + parts.compaction.value());
   digest = mix64(digest ^ parts.check.number);
@@ -318,6 +335,7 @@ std::uint64_t StoreState::digest() const {
                     .settings = hash_settings(settings_),
                     .access = access_.digest(),
                     .logins = logins_.table().size() == 0 ? 0 : logins_.table().digest(),
+                    .quotas = quotas_.digest(),
                     .compression = settings_.has(Capability::kCompression)
                                        ? std::optional(compression_.digest())
                                        : std::nullopt,
@@ -345,6 +363,7 @@ std::uint64_t StoreState::recomputed_digest() const {
                     .settings = hash_settings(settings_),
                     .access = access_.recomputed_digest(),
                     .logins = logins_.table().size() == 0 ? 0 : logins_.table().recomputed_digest(),
+                    .quotas = quotas_.recomputed_digest(),
                     .compression = settings_.has(Capability::kCompression)
                                        ? std::optional(compression_.recomputed_digest(shares))
                                        : std::nullopt,

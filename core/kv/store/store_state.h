@@ -21,6 +21,7 @@
 #include "core/kv/types/limits.h"
 #include "core/kv/types/settings.h"
 #include "core/kv/types/work.h"
+#include "core/kv/users/quotas.h"
 
 namespace anchor::kv {
 
@@ -44,8 +45,8 @@ struct Growth {
 };
 
 // The replicated state: keys with revisions as in etcd, their history, leases, sessions, settings,
-// users, roles, logins and dictionaries. Store adds the commands, which change keys only through a
-// Writing.
+// users, roles, logins, quotas and dictionaries. Store adds the commands, which change keys only
+// through a Writing.
 class StoreState {
  public:
   // Returns null if the key does not exist.
@@ -70,6 +71,7 @@ class StoreState {
   const Sessions& sessions() const { return sessions_; }
   const Access& access() const { return access_; }
   const Logins& logins() const { return logins_; }
+  const Quotas& quotas() const { return quotas_; }
   const Settings& settings() const { return settings_; }
   const Compression& compression() const { return compression_; }
   // The bytes that the quota limits: keys, values, leases and sessions with their overhead.
@@ -106,10 +108,10 @@ class StoreState {
 
   // Returns whether the lease exists and accepts keys.
   bool takes_keys(LeaseId id) const;
-  // Returns whether the key has a lease that was granted for it alone, and ends with it.
-  bool has_own_lease(std::string_view key) const;
+  // Returns the key's lease if that was granted for it alone, and ends with it.
+  std::optional<Lease> own_lease_of(std::string_view key) const;
 
-  // Return whether the quota allows this growth.
+  // Return whether the cluster's quota allows this growth.
   bool has_room(const Growth& growth) const;
   bool has_room_in_session(const SessionWrite& write, Growth growth) const;
   // Returns the value with its dictionary, which is null if it is plain or was dropped.
@@ -145,11 +147,13 @@ class StoreState {
   Settings settings_;
   Access access_;
   Logins logins_;
+  Quotas quotas_;
   Compression compression_;
   DigestCheck digest_check_;
 
  private:
   friend class Writing;
+  friend class QuotaSetting;
   friend class StoreDisposal;
 
   // Returns the bytes counted for a key, including its attachment to a lease, and its own lease.
@@ -157,8 +161,9 @@ class StoreState {
   Growth growth_of(const PutOperation& put) const;
 };
 
-// A group of changes that take place at one revision. Keeps the history, the leases' keys, the size
-// and the digest in step with the keys. Only for this folder: it checks neither rights nor quota.
+// A group of changes that take place at one revision. Keeps the history, the leases' keys, the
+// sizes and the digest in step with the keys. Only for this folder: it checks neither rights nor
+// quotas.
 class Writing {
  public:
   explicit Writing(StoreState& store) : store_(store), revision_(store.revision_.next()) {}
@@ -172,6 +177,7 @@ class Writing {
   // These run a command and finish(). They return nullopt where erase_range() returns false.
   std::optional<CommandResult> run_slice(const DeleteRange& command, Work& work);
   std::optional<CommandResult> run_slice(const RevokeLease& command, Work& work);
+  std::optional<CommandResult> run_slice(const RevokeLeasesOf& command, Work& work);
   std::optional<CommandResult> run_slice(const ExpireLeases& command, Work& work);
 
   std::uint64_t erased_keys() const { return erased_keys_; }
@@ -188,6 +194,7 @@ class Writing {
   bool changed_ = false;
   std::uint64_t erased_keys_ = 0;
   std::uint64_t ended_leases_ = 0;
+  LeaseId next_lease_;  // at which a search of all leases continues
 };
 
 }  // namespace anchor::kv

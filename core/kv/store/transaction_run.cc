@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/kv/store/quota_checks.h"
 #include "core/kv/types/item_codec.h"
 
 namespace anchor::kv {
@@ -328,6 +329,7 @@ std::optional<CommandResult> TransactionRun::admit() {
            !store_.takes_keys(put->lease);
   };
   if (std::ranges::any_of(operations, without_lease)) return LeaseUnknown{};
+  if (auto exceeded = exceeded_quota(store_, operations)) return *std::move(exceeded);
   if (!store_.has_room(store_.growth_of(operations))) return OverQuota{store_.revision()};
   return std::nullopt;
 }

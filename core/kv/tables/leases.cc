@@ -72,6 +72,15 @@ std::vector<std::string> Leases::keys(LeaseId id, std::string_view from, std::si
   return found;
 }
 
+std::uint64_t Leases::key_count_of(UserId owner) const {
+  const auto found = keys_by_owner_.find(owner);
+  return found == keys_by_owner_.end() ? 0 : static_cast<std::uint64_t>(found->second);
+}
+
+void Leases::count_keys(UserId owner, std::int64_t change) {
+  if ((keys_by_owner_[owner] += change) == 0) keys_by_owner_.erase(owner);
+}
+
 bool Leases::erase(LeaseId id) {
   ANCHOR_ASSERT(key_count(id) == 0);
   return table_.erase(id.value());
@@ -83,11 +92,13 @@ void Leases::replace_key(const ItemRef& before, const ItemRef& after) {
   if (to != LeaseId()) keys_.put(after);
   if (from == to) return;
   if (to != LeaseId()) key_bytes_ += key_bytes(after->key().size());
+  if (const auto joined = find(to)) count_keys(joined->owner, 1);
   if (from == LeaseId()) return;
   const ItemRef left = keys_.erase(before->key_after(Item::kLeaseBytes));
   ANCHOR_ASSERT(static_cast<bool>(left));
   key_bytes_ -= key_bytes(before->key().size());
   const auto lease = find(from);
+  if (lease) count_keys(lease->owner, -1);
   if (lease && lease->of_key && key_count(from) == 0) erase(from);
 }
 
@@ -107,8 +118,10 @@ bool Leases::sound() const {
 
 bool Leases::restore(ItemRef item) {
   const auto lease = lease_of(*item);
-  return lease && lease->ttl > Duration() && lease->serial < next_id() &&
-         table_.restore(std::move(item), lease->serial != lease->id);
+  const bool restored = lease && lease->ttl > Duration() && lease->serial < next_id() &&
+                        table_.restore(std::move(item), lease->serial != lease->id);
+  if (restored) count_keys(lease->owner, static_cast<std::int64_t>(key_count(lease->id)));
+  return restored;
 }
 
 }  // namespace anchor::kv

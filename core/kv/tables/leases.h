@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -48,6 +49,8 @@ class Leases {
   std::size_t key_count(LeaseId id) const;
   std::vector<std::string> keys(LeaseId id, std::string_view from = {},
                                 std::size_t most = SIZE_MAX) const;
+  // Returns the number of keys that are attached to the leases of this owner.
+  std::uint64_t key_count_of(UserId owner) const;
   // Returns false if the lease did not exist. Requires: no key is attached to it.
   bool erase(LeaseId id);
 
@@ -62,19 +65,22 @@ class Leases {
   void replace_key(const ItemRef& before, const ItemRef& after);
 
   static std::optional<Lease> lease_of(const Item& item);
-  // Adds a lease from a snapshot; its keys are added by replace_key(). Returns false if the item is
-  // not a valid lease.
+  // Adds a lease from a snapshot, whose keys replace_key() adds before or after. Returns false if
+  // the item is not a valid lease.
   bool restore(ItemRef item);
   void restore_next_id(LeaseId next) { table_.restore_next(next.value()); }
   // Returns whether all leases with keys exist, and each lease of one key has exactly one.
   bool sound() const;
 
  private:
+  void count_keys(UserId owner, std::int64_t change);
+
   NumberedTable table_;
   // The store's items that have a lease, in the order of their leases and then of their keys. The
   // index follows from the store's keys, so it is in no snapshot and no digest.
   Tree keys_{Item::kLeaseBytes};
   std::uint64_t key_bytes_ = 0;
+  std::map<UserId, std::int64_t> keys_by_owner_;  // none is zero
 };
 
 }  // namespace anchor::kv

@@ -50,20 +50,36 @@ Tree::Cursor NumberedTable::from(std::uint64_t number) const {
 
 void NumberedTable::set(std::uint64_t number, std::string_view value, Ownership ownership) {
   ItemRef item = Item::create(key_of(number), as_bytes(value), ownership.fields());
-  hashes_ += item->hash();
-  size_bytes_ += item_bytes(*item);
-  const ItemRef previous = tree_.put(std::move(item));
-  if (!previous) return;
-  hashes_ -= hash_item(*previous);
-  size_bytes_ -= item_bytes(*previous);
+  count(*item);
+  if (const ItemRef previous = tree_.put(std::move(item))) uncount(*previous);
 }
 
 bool NumberedTable::erase(std::uint64_t number) {
   const ItemRef previous = tree_.erase(key_of(number));
   if (!previous) return false;
-  hashes_ -= hash_item(*previous);
-  size_bytes_ -= item_bytes(*previous);
+  uncount(*previous);
   return true;
+}
+
+NumberedTable::Held NumberedTable::held_by(UserId owner) const {
+  const auto found = by_owner_.find(owner);
+  return found == by_owner_.end() ? Held() : found->second;
+}
+
+void NumberedTable::count(const Item& item) {
+  hashes_ += item.hash();
+  size_bytes_ += item_bytes(item);
+  Held& held = by_owner_[Ownership::of(item).owner];
+  held = {held.count + 1, held.bytes + item_bytes(item)};
+}
+
+void NumberedTable::uncount(const Item& item) {
+  hashes_ -= hash_item(item);
+  size_bytes_ -= item_bytes(item);
+  const UserId owner = Ownership::of(item).owner;
+  Held& held = by_owner_[owner];
+  held = {held.count - 1, held.bytes - item_bytes(item)};
+  if (held.count == 0) by_owner_.erase(owner);
 }
 
 bool NumberedTable::restore(ItemRef item, bool chosen) {
@@ -72,8 +88,7 @@ bool NumberedTable::restore(ItemRef item, bool chosen) {
   const std::uint64_t number = number_of(*item);
   if (number == 0 || (number >= next_ && !chosen) || tree_.find(item->key()) != nullptr)
     return false;
-  hashes_ += item->hash();
-  size_bytes_ += item_bytes(*item);
+  count(*item);
   tree_.put(std::move(item));
   return true;
 }

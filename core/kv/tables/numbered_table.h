@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -35,12 +36,21 @@ struct Ownership {
 
 // Replicated records with numbers: sessions, leases and logins. Numbers are assigned in ascending
 // order from one, each once. Each record is an item of a tree, so it is copied, hashed and stored
-// like keys. A copy of the table shares all of its memory.
+// like keys. A copy of the table shares all its records.
 class NumberedTable {
  public:
+  // The records of one owner, and their part of size_bytes().
+  struct Held {
+    std::uint64_t count = 0;
+    std::uint64_t bytes = 0;
+  };
+
   std::size_t size() const { return tree_.size(); }
   // Size of the items as the quota counts them.
   std::uint64_t size_bytes() const { return size_bytes_; }
+  // Has each owner of a record, and zero for the records without one.
+  const std::map<UserId, Held>& by_owner() const { return by_owner_; }
+  Held held_by(UserId owner) const;
   // The number of the next record. Lower numbers that are not in the table were erased.
   std::uint64_t next() const { return next_; }
 
@@ -70,10 +80,14 @@ class NumberedTable {
   std::uint64_t recomputed_digest() const;
 
  private:
+  void count(const Item& item);
+  void uncount(const Item& item);
+
   Tree tree_;
   std::uint64_t next_ = 1;
   std::uint64_t hashes_ = 0;  // the sum over the items
   std::uint64_t size_bytes_ = 0;
+  std::map<UserId, Held> by_owner_;
 };
 
 }  // namespace anchor::kv

@@ -65,6 +65,9 @@ enum class Capability : std::uint8_t {
   kLeaseKeyRights,
   // The hard state notes that the state may be a copy of another server's.
   kNotedCopies,
+  // Quotas of prefixes and users, the reserves of leases and sessions, and the command that revokes
+  // all leases of a user.
+  kQuotas,
 };
 
 // Returns the first level with the capability. The result is frozen once a release has that level.
@@ -101,6 +104,7 @@ constexpr std::uint64_t level_of(Capability capability) {
     case Capability::kDropHistory:
     case Capability::kLeaseKeyRights:
     case Capability::kNotedCopies:
+    case Capability::kQuotas:
       break;
   }
   return 8;

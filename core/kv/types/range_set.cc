@@ -26,4 +26,12 @@ const KeyRange* RangeSet::part_with(std::string_view key) const {
   return part->start <= key ? &*part : nullptr;
 }
 
+std::span<const KeyRange> RangeSet::parts_in(const KeyRange& range) const {
+  const auto first = std::ranges::partition_point(
+      parts_, [&](const KeyRange& part) { return !part.ends_after(range.start); });
+  return {first, std::ranges::partition_point(first, parts_.end(), [&](const KeyRange& part) {
+            return part.overlaps(range);
+          })};
+}
+
 }  // namespace anchor::kv

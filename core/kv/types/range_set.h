@@ -1,5 +1,6 @@
 #pragma once
 
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -17,6 +18,8 @@ class RangeSet {
   const std::vector<KeyRange>& parts() const { return parts_; }
   // Returns null if the key is not in the set.
   const KeyRange* part_with(std::string_view key) const;
+  // Returns the parts that share keys with the range.
+  std::span<const KeyRange> parts_in(const KeyRange& range) const;
 
  private:
   std::vector<KeyRange> parts_;

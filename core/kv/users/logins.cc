@@ -54,16 +54,16 @@ void Logins::store(std::uint64_t number, const LogIn& login, const Caller& calle
 void Logins::index(std::uint64_t number) {
   const UserId user = user_of(number);
   const std::uint64_t expiry = expires_s(number);
-  const std::size_t count = count_of(user);
+  const std::size_t count = table_.held_by(user).count;
   by_expiry_.put(Item::create(login_index_key({expiry, number}), {}, {}));
   by_user_.put(Item::create(login_index_key({user.value(), expiry, number}), {}, {}));
-  recount(user, count, count + 1);
+  recount(user, count - 1, count);
 }
 
 void Logins::drop(std::uint64_t number) {
   const UserId user = user_of(number);
   const std::uint64_t expiry = expires_s(number);
-  const std::size_t count = count_of(user);
+  const std::size_t count = table_.held_by(user).count;
   by_expiry_.erase(login_index_key({expiry, number}));
   by_user_.erase(login_index_key({user.value(), expiry, number}));
   recount(user, count, count - 1);
@@ -74,9 +74,8 @@ UserId Logins::user_of(std::uint64_t number) const {
   return Ownership::of(**table_.find(number)).owner;
 }
 
-std::size_t Logins::count_of(UserId user) const {
-  const std::string after_all = login_index_key({user.value(), UINT64_MAX, UINT64_MAX, 0});
-  return by_user_.rank(after_all) - by_user_.rank(login_index_key({user.value()}));
+std::size_t Logins::unexpired_count(std::uint64_t now_s) const {
+  return table_.size() - by_expiry_.rank(login_index_key({now_s + 1}));
 }
 
 void Logins::recount(UserId user, std::size_t before, std::size_t after) {

@@ -51,6 +51,8 @@ class Logins {
                              std::uint64_t now_s) const;
   // Requires: the login exists.
   std::uint64_t expires_s(std::uint64_t number) const;
+  // Logins that have expired stay in the table until later ones drop them.
+  std::size_t unexpired_count(std::uint64_t now_s) const;
 
   const NumberedTable& table() const { return table_; }
   // Adds a login from a snapshot. Returns false if it is invalid or out of order.
@@ -62,7 +64,6 @@ class Logins {
   // Requires: the login is in the table.
   void index(std::uint64_t number);
   UserId user_of(std::uint64_t number) const;
-  std::size_t count_of(UserId user) const;
   void recount(UserId user, std::size_t before, std::size_t after);
   // Returns the login that expires first among those of the user who holds the most. Requires:
   // there is a login.

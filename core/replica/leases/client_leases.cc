@@ -65,8 +65,8 @@ void LeaseExpiry::deleted(kv::LeaseId id) {
   expiring_.erase(id);
 }
 
-// A lease that was granted for one key ends with that key, without a call to deleted(). Checking
-// two entries per new lease keeps stale entries from outnumbering live ones.
+// A lease that ends with its one key, or with all leases of its owner, gets no call to deleted().
+// Checking two entries per new lease keeps such stale entries from piling up.
 void LeaseExpiry::forget_deleted(const kv::Leases& leases) {
   expiries_.sweep(2, [&](kv::LeaseId id) { return !leases.find(id); });
 }
@@ -260,12 +260,15 @@ Outcome ClientLeases::answer_to(const kv::LeaseQuery& query, const Caller& calle
   const kv::Leases& leases = replica.store.leases();
   const auto lease = leases.find(query.id);
   const kv::Access& access = replica.store.access();
-  if (auto denied = access.check_use(caller, lease ? lease->owner : UserId()))
-    return *std::move(denied);
+  if (auto denied = access.check_use(caller, lease ? lease->owner : UserId())) {
+    if (query.keep_alive || access.check(caller, kv::Right::kOperate)) return *std::move(denied);
+  }
   if (!lease) return LeaseQueryDone{};
   if (query.keep_alive) expiry_.renewed(query.id, lease->ttl, replica.now);
   kv::LeaseStatus status{.ttl = lease->ttl, .remaining = expiry_.remaining(*lease, replica.now)};
   if (query.keep_alive) return LeaseQueryDone{status};
+  status.owner = lease->owner;
+  if (const kv::User* owner = access.find_user(lease->owner)) status.owner_name = owner->name;
   status.keys = leases.keys(query.id, {}, kAnsweredKeysMost);
   for (const std::string& key : status.keys)
     work += kv::Work::kPerReadItem + key.size() / kv::Work::kCopiedBytes;

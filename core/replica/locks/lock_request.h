@@ -15,6 +15,7 @@ struct AcquireLock {
   std::string name;
   Duration ttl{};
   Duration wait{};
+  std::string text{};  // the value of its key in the queue, which tells others who it is
 };
 
 struct ReleaseLock {

@@ -82,7 +82,8 @@ RequestId Locks::ask(RequestId client, RequestBody body, Instant deadline, const
 void Locks::enter(RequestId id, Waiter& waiter, Instant now) {
   waiter.key = line_of(waiter.request.name) + hex16(random_.next());
   waiter.renewed_at = now;
-  kv::Put put{.key = waiter.key, .value = {}, .condition = kv::IfAbsent{}};
+  kv::Put put{
+      .key = waiter.key, .value = Bytes::copy_of(waiter.request.text), .condition = kv::IfAbsent{}};
   put.ttl = waiter.request.ttl;
   waiter.asked =
       ask(id, kv::Command(std::move(put)), waiter.deadline - waiter.request.wait, waiter.caller);

@@ -38,6 +38,7 @@ class Locks {
   static std::optional<std::string_view> name_of(std::string_view key);
   // Maximum size of a name. Longer names would make keys that are too long.
   static constexpr std::size_t kNameBytes = 4000;
+  static constexpr std::size_t kTextBytes = 256;
 
   // Accepts a client's request, which is answered by `deadline`. Requires, for AcquireLock:
   // `deadline` is after `now + request.wait`.

@@ -289,9 +289,9 @@ Outcome ClientReads::result_of(const ReplicaState& replica, const Read& read,
     return WriteApplied{store.evaluate(**transaction, caller)};
   }
   if (std::holds_alternative<AllLeases>(read.of)) {
-    const bool sees_all = !store.access().check(caller, kv::Right::kRoot);
+    const bool sees_all = !store.access().check(caller, kv::Right::kOperate);
     return LeasesRead{store.leases(), revision, applied_index,
-                      sees_all ? std::nullopt : std::optional(caller.user)};
+                      sees_all ? std::nullopt : std::optional(caller.user), store.access()};
   }
   if (std::holds_alternative<AccessState>(read.of)) {
     return AccessRead{store.access(), store.settings().feature_level, caller};

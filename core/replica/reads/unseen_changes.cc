@@ -26,6 +26,9 @@ class HistoryGrowth {
   std::uint64_t operator()(const kv::DeleteRange& erase) { return of_range(erase.range); }
   std::uint64_t operator()(const kv::DeleteOperation& erase) { return of_range(erase.range); }
   std::uint64_t operator()(const kv::RevokeLease& revoke) { return of_lease(revoke.id); }
+  std::uint64_t operator()(const kv::RevokeLeasesOf& revoke) {
+    return store_.leases().key_count_of(revoke.owner) * kLargestBytes;
+  }
   std::uint64_t operator()(const kv::ExpireLeases& expire) {
     std::uint64_t sum = 0;
     for (const kv::LeaseId id : expire.leases) sum += of_lease(id);

@@ -35,10 +35,7 @@ std::uint64_t feature_level_requested(const RequestBody& body) {
 // that has it.
 bool is_unknown_at_level(const RequestBody& body, const kv::Settings& settings) {
   const auto* command = std::get_if<kv::Command>(&body);
-  const auto* change =
-      command == nullptr ? nullptr : std::get_if<kv::ChangeCompression>(&command->body);
-  return change != nullptr && change->changes_single_prefixes() &&
-         !settings.has(kv::Capability::kPrefixChanges);
+  return command != nullptr && kv::is_too_new_for(command->body, settings);
 }
 
 }  // namespace
@@ -122,7 +119,8 @@ bool ClientRequests::add(const ReplicaState& replica, const ClientRequest& input
     request.cost = kv::cost_of(replica.store, command->body, request.command_bytes());
     request.only_frees = request.cost.scans == 0
                              ? !kv::may_grow(command->body)
-                             : std::holds_alternative<kv::RevokeLease>(command->body);
+                             : std::holds_alternative<kv::RevokeLease>(command->body) ||
+                                   std::holds_alternative<kv::RevokeLeasesOf>(command->body);
   }
   if (const auto* query = std::get_if<kv::LeaseQuery>(&input.body))
     request.reads_lease = !query->keep_alive;

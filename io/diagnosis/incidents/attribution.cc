@@ -35,6 +35,7 @@ bool can_explain(const ClusterPast& past, const FoundFaults& found, const Fault&
   const auto is_near = [&](Ms time) { return std::abs(effect.span.from - time) <= kRecovery; };
   switch (fault.cause) {
     case Cause::kWrongClock:
+    case Cause::kSharedLimit:
       return false;
     case Cause::kFullDisk:
     case Cause::kFullMemory:

@@ -36,6 +36,7 @@ constexpr std::array kCauseRows{
     CauseRow{Cause::kOverload, "overload", "anchorwritesslow"},
     CauseRow{Cause::kLongLog, "long_log", "anchorwritesslow"},
     CauseRow{Cause::kOverQuota, "over_quota", "anchorquotanearlyreached"},
+    CauseRow{Cause::kSharedLimit, "shared_limit", "anchorlimitnearlyreached"},
     CauseRow{Cause::kDamage, "damage", "anchordiskdamaged"},
     CauseRow{Cause::kStateDiffers, "state_differs", "anchorstatediffers"},
 };

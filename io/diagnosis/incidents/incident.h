@@ -31,6 +31,7 @@ enum class Cause : std::uint8_t {
   kOverload,     // by many clients
   kLongLog,
   kOverQuota,
+  kSharedLimit,
   kDamage,
   kStateDiffers,
 };

@@ -54,6 +54,25 @@ void apply_flag_rule(const FlagRule& rule, const ClusterPast& past, FoundFaults&
   }
 }
 
+void find_shared_limits(const ClusterPast& past, FoundFaults& found) {
+  std::vector<Fault> faults;
+  for (const auto& [name, member] : past.members) {
+    for (const record::SharedLimit& limit : record::kSharedLimits) {
+      for (const Span span : member.when(limit.is_near))
+        faults.push_back({Cause::kSharedLimit, span, {name}});
+    }
+  }
+  for (Fault& fault : joined_faults(std::move(faults))) {
+    Names limits;
+    for (const record::SharedLimit& limit : record::kSharedLimits) {
+      if (past.peak(limit.is_near, fault.span) != 0) limits.emplace_back(limit.name);
+    }
+    fault.evidence = {"the clients used nine tenths or more of the limit on " + listed(limits) +
+                      " for " + length_text(fault.span.length())};
+    found.faults.push_back(std::move(fault));
+  }
+}
+
 void apply_event_rules(const MemberPast& member, FoundFaults& found) {
   const Spans repairs = member.when("repairing");
   for (const Process& process : member.processes) {
@@ -122,6 +141,7 @@ void find_wrong_clocks(const ClusterPast& past, FoundFaults& found) {
 void find_reported_faults(const ClusterPast& past, FoundFaults& found) {
   for (const FlagRule& rule : kFlagRules) apply_flag_rule(rule, past, found);
   for (const auto& [name, member] : past.members) apply_event_rules(member, found);
+  find_shared_limits(past, found);
   find_wrong_clocks(past, found);
 }
 

@@ -100,6 +100,7 @@ std::uint64_t symptoms_of(const record::Sample& sample) {
            {"failed_requests", "leads", "leaderless", "stopping", "repairing", "starved",
             "short_of_disk", "short_of_memory", "overloaded", "over_quota"}))
     add(sample[flag] != 0);
+  for (const record::SharedLimit& limit : record::kSharedLimits) add(sample[limit.is_near] != 0);
   for (const auto shows : {is_late, is_throttled, is_busy, has_wrong_clock}) add(shows(sample));
   add(grade_of(sample["standstill_us"], kLongDelayUs / 4), 2);
   add(grade_of(sync_us(sample), kSlowSyncUs), 2);

@@ -61,6 +61,12 @@ inline constexpr auto kFigures = std::to_array<FigureRow>({
     {"short_of_memory"},
     {"overloaded"},
     {"over_quota"},
+    {"near_byte_limit"},  // this and the next five: kSharedLimits
+    {"near_lease_limit"},
+    {"near_session_limit"},
+    {"near_login_limit"},
+    {"near_connection_limit"},
+    {"near_watch_limit"},
     {"saves_snapshot"},
     {"knows_throttling"},  // the kernel tells it
     {"knows_pressure"},
@@ -84,6 +90,20 @@ class Figure {
 
   std::size_t index_;
 };
+
+// A limit that all clients share.
+struct SharedLimit {
+  std::string_view name;  // of what it limits
+  Figure is_near;         // or reached
+};
+inline constexpr auto kSharedLimits = std::to_array<SharedLimit>({
+    {"bytes", "near_byte_limit"},
+    {"leases", "near_lease_limit"},
+    {"sessions", "near_session_limit"},
+    {"logins", "near_login_limit"},
+    {"connections", "near_connection_limit"},
+    {"watches", "near_watch_limit"},
+});
 
 // The connection to another member, at its worst in the sample's time.
 struct Link {

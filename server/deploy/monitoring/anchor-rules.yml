@@ -18,8 +18,13 @@ groups:
       - record: cluster_code:anchor_writes:rate3m
         expr: |
           sum by (cluster, code) (rate(
-            anchor_http_requests_total{method=~"PUT|POST|DELETE", route=~"/(kv|txn|lease|lock|session).*|/etcdserverpb.KV/(Put|DeleteRange|Txn)|/etcdserverpb.Lease/Lease(Grant|Revoke)"}[3m]
+            anchor_http_requests_total{method=~"PUT|POST|DELETE", route=~"/(kv|txn|lease|lock|session).*|/etcdserverpb.KV/(Put|DeleteRange|Txn)|/etcdserverpb.Lease/Lease(Grant|Revoke)|/v3lockpb.Lock/Lock|/v3electionpb.Election/(Campaign|Proclaim)"}[3m]
           ))
+      # One team that runs into its quota is no failure of the cluster.
+      - record: cluster:anchor_quota_refusals:rate3m
+        expr: |
+          sum by (cluster) (rate(anchor_quota_refusals_total[3m]))
+          or 0 * sum by (cluster) (cluster_code:anchor_writes:rate3m)
 
       # Looks back, because service discovery may drop the targets of servers that are gone.
       - alert: AnchorClusterUnreachable
@@ -65,7 +70,8 @@ groups:
       # `for` exceeds the window of the rate, so that an outage that has ended does not page again.
       - alert: AnchorWritesFailing
         expr: |
-          sum by (cluster) (cluster_code:anchor_writes:rate3m{code=~"429|5.."})
+          (sum by (cluster) (cluster_code:anchor_writes:rate3m{code=~"429|5.."})
+            - on (cluster) cluster:anchor_quota_refusals:rate3m)
             / sum by (cluster) (cluster_code:anchor_writes:rate3m) > 0.05
           and on (cluster) cluster:anchor_has_leader:max == 1
           unless on (cluster) anchor_check_failed{check="state"} == 1
@@ -181,6 +187,16 @@ groups:
           summary: Cluster {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of its quota.
           description: Delete keys, or raise quota_bytes; anchor_memory_holds_bytes says how far.
           runbook: docs/operate/runbooks.md#anchorquotanearlyreached
+
+      # The reserves of leases and sessions begin at 0.9.
+      - alert: AnchorLimitNearlyReached
+        expr: max by (cluster, limit) (anchor_limit_used_ratio{limit!="bytes"}) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Cluster {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of its limit on {{ $labels.limit }}.
+          description: Find the user with `anchorctl quota list` or `anchorctl clients`.
+          runbook: docs/operate/runbooks.md#anchorlimitnearlyreached
 
       - alert: AnchorStateRepaired
         expr: |

@@ -197,6 +197,7 @@ void Sampler::end_sample(Instant now) {
     sample["syncs"] = syncs - std::exchange(syncs_, syncs);
     sample["failed_requests"] = failures - std::exchange(failures_, failures);
     add_node_figures(*node_, began_, now, sample);
+    if (const auto limits = clients_.shared_limits()) limits->note(sample);
     // A leader that stands still from now on may have been replaced by the next tick.
     note_conditions(*node_, now, current_);
   }

@@ -63,7 +63,12 @@ Status status_of(const kv::CommandResult& result) {
   if (std::holds_alternative<kv::LeaseUnknown>(result)) {
     return etcd_error(Code::kNotFound, "requested lease not found");
   }
-  if (std::holds_alternative<kv::LeasesFull>(result)) {
+  // With etcd's text for a full store, clients would look for its alarm.
+  if (const auto* exceeded = std::get_if<kv::QuotaExceeded>(&result))
+    return {Code::kResourceExhausted, server::quota_exceeded(*exceeded).message};
+  if (const auto* full = std::get_if<kv::LeasesFull>(&result)) {
+    if (full->but_for_reserve)
+      return {Code::kResourceExhausted, server::too_many_leases(*full).message};
     return {Code::kResourceExhausted, "too many leases: raise the setting lease_count"};
   }
   if (const auto* refused = std::get_if<kv::ChangeRefused>(&result))

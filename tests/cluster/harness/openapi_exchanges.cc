@@ -36,6 +36,10 @@ const Exchanges kWithoutCluster{
     {{kPut}, "/compression/excluded", 503, "", R"({"excluded": []})"},
     {{kPost}, "/compression/excluded", 503, "", R"({"add": [{"prefix": "a"}]})"},
     {{kPost}, "/compression/retire", 503},
+    {{kGet, kHead}, "/quotas", 503},
+    {{kPost}, "/quotas/prefix", 503, "", R"({"prefix": "q", "keys": 0})"},
+    {{kPost}, "/quotas/user", 503, "", R"({"user": "root", "leases": 5})"},
+    {{kDelete}, "/lease/owner/1", 503},
     {{kGet, kHead}, "/status", 200},
     {{kGet}, "/events", 200},
     {{kGet}, "/record", 503},
@@ -205,7 +209,7 @@ const Exchanges kLocks{
     {{kDelete}, "/lock/a", 400},
     {{kDelete}, "/lock/a%2f%ff?token=1", 404},
     {{kDelete}, "/lock/a%2f%ff?token={token}", 200},
-    {{kPost}, "/lock/held?ttl=1h", 200},
+    {{kPost}, "/lock/held?ttl=1h", 200, "Anchor-Lock-Text: a%20b\r\n"},
 };
 
 const Exchanges kBounds{
@@ -309,6 +313,9 @@ const Exchanges kBelowFeatureLevel{
     {{kPut}, "/settings", 409, "", R"({"feature_level": 8})"},
     {{kGet, kHead}, "/compression", 200},
     {{kPost}, "/compression/excluded", 409, "", R"({"add": [{"prefix": "a"}]})"},
+    {{kPost}, "/quotas/prefix", 409, "", R"({"prefix": "q", "keys": 0})"},
+    {{kPost}, "/quotas/user", 409, "", R"({"user": "root", "leases": 5})"},
+    {{kDelete}, "/lease/owner/1", 409},
     {{kPost}, "/remove", 200, "", R"({"id": "n4"})"},
     {{kPut}, "/settings", 409, "", R"({"feature_level": 6})"},
     {{kPut}, "/settings", 200, "", R"({"quota_bytes": 10000000})"},
@@ -401,6 +408,20 @@ const Exchanges kCompression{
     {{kPost}, "/compression/excluded", 415, "Content-Type: text/plain\r\n", "{}"},
 };
 
+const Exchanges kQuotas{
+    {{kPost}, "/quotas/prefix", 200, "", R"({"prefix": "q", "keys": 0})"},
+    {{kPost}, "/quotas/user", 200, "", R"({"user": "root", "leases": 5})"},
+    {{kDelete}, "/lease/owner/1", 200},
+    {{kPut}, "/kv/q", 507},
+    {{kGet, kHead}, "/quotas?writers_of=q", 200},
+    {{kGet}, "/usage", 200},
+    {{kPost}, "/quotas/prefix", 404, "", R"({"prefix": "r", "keys": null})"},
+    {{kPost}, "/quotas/user", 404, "", R"({"user": "nobody", "leases": 1})"},
+    {{kPost}, "/quotas/prefix", 400, "", R"({"prefix": "qq", "keys": 1})"},
+    {{kPost}, "/quotas/prefix", 415, "Content-Type: text/plain\r\n", "{}"},
+    {{kPost}, "/quotas/user", 415, "Content-Type: text/plain\r\n", "{}"},
+};
+
 const Exchanges kUnconfirmedToken{
     {{kGet, kHead}, "/status", 503},
     {{kGet, kHead}, "/metrics", 503},
@@ -431,6 +452,9 @@ const Exchanges kWithSlowDisks{
     {{kPut}, "/compression/excluded", 504, "", R"({"excluded": []})"},
     {{kPost}, "/compression/excluded", 504, "", R"({"add": [{"prefix": "a"}]})"},
     {{kPost}, "/compression/retire", 504},
+    {{kPost}, "/quotas/prefix", 504, "", R"({"prefix": "q", "keys": 0})"},
+    {{kPost}, "/quotas/user", 504, "", R"({"user": "root", "leases": 5})"},
+    {{kDelete}, "/lease/owner/1", 504},
     {{kPost}, "/join", 504, "", R"({"id": "n5", "address": "127.0.0.1:2"})"},
     {{kPost}, "/join", 409, "", R"({"id": "n6", "address": "127.0.0.1:3"})"},
     {{kPost}, "/remove", 409, "", R"({"id": "n1"})"},

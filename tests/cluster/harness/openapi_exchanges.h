@@ -50,6 +50,8 @@ extern const Exchanges kUsersAndRoles;
 extern const Exchanges kOwnCredentials;
 // For a server alone at feature level 6. Raises the level to 8.
 extern const Exchanges kCompression;
+// For such a server at level 8, with the user root.
+extern const Exchanges kQuotas;
 // For a server with access control that knows no leader, and a client with an unknown token.
 extern const Exchanges kUnconfirmedToken;
 // For a follower whose leader has just stopped responding.

@@ -79,6 +79,10 @@ SettingValue any_setting() {
   return {std::string(kSettings[draw_below(kSettings.size())].name), any_number()};
 }
 
+std::optional<std::uint64_t> any_limit() {
+  return draw_flag() ? std::optional(any_number()) : std::nullopt;
+}
+
 CommandBody any_body() {
   if (draw_below(4) == 3) return any_transaction();
   return draw_one_of<CommandBody>(
@@ -101,6 +105,9 @@ CommandBody any_body() {
        ChangeCompression{draw_flag() ? std::optional(any_list(any_text)) : std::nullopt,
                          draw_flag(), any_list(any_text), any_list(any_text)},
        DropHistory{any_number<Revision>()},
+       SetPrefixQuota{any_text(), any_limit(), any_limit()},
+       SetUserQuota{any_text(), any_limit(), any_limit()},
+       RevokeLeasesOf{any_number<UserId>()},
        AddDictionary{any_number(), any_bytes()},
        DropDictionary{any_number()},
        Recompress{{{any_text(), any_number<Revision>(), any_bytes()}}}});
@@ -141,31 +148,35 @@ CommandResult any_result() {
   const auto revision = any_number<Revision>();
   if (draw_below(4) == 3)
     return TransactionDone{revision, draw_flag(), any_list(any_operation_result)};
-  return draw_one_of<CommandResult>({PutDone{revision, any_previous(), any_number<LeaseId>()},
-                                     DeleteDone{revision, draw_flag(), any_previous()},
-                                     ConditionFailed{revision, any_number<Revision>()},
-                                     RangeDeleted{revision, any_number()},
-                                     SessionOpened{SessionId(7), Duration(5)},
-                                     SessionClosed{},
-                                     SessionsExpired{3},
-                                     SettingsChanged{},
-                                     OverQuota{},
-                                     SessionUnknown{},
-                                     SessionExpired{},
-                                     SessionOutOfOrder{4},
-                                     SessionsFull{},
-                                     ResultTooLarge{},
-                                     InvalidCommand{},
-                                     LeaseGranted{LeaseId(9), Duration(6)},
-                                     LeaseRevoked{revision, 2},
-                                     LeasesExpired{revision, 3, 4},
-                                     LeaseUnknown{},
-                                     LeasesFull{},
-                                     CompactionDone{revision},
-                                     LoggedIn{any_number()},
-                                     CompressionChanged{any_number()},
-                                     DictionaryDropped{},
-                                     Unmet{static_cast<Unmet::Reason>(draw_below(4))}});
+  return draw_one_of<CommandResult>(
+      {PutDone{revision, any_previous(), any_number<LeaseId>()},
+       DeleteDone{revision, draw_flag(), any_previous()},
+       ConditionFailed{revision, any_number<Revision>()},
+       RangeDeleted{revision, any_number()},
+       SessionOpened{SessionId(7), Duration(5)},
+       SessionClosed{},
+       SessionsExpired{3},
+       SettingsChanged{},
+       OverQuota{},
+       SessionUnknown{},
+       SessionExpired{},
+       SessionOutOfOrder{4},
+       SessionsFull{draw_flag()},
+       ResultTooLarge{},
+       InvalidCommand{},
+       LeaseGranted{LeaseId(9), Duration(6)},
+       LeaseRevoked{revision, 2},
+       LeasesExpired{revision, 3, 4},
+       LeaseUnknown{},
+       LeasesFull{draw_flag()},
+       LeasesRevoked{revision, 5, 6},
+       QuotaSet{},
+       QuotaExceeded{static_cast<QuotaExceeded::Resource>(draw_below(4)), any_text(), 7, 8},
+       CompactionDone{revision},
+       LoggedIn{any_number()},
+       CompressionChanged{any_number()},
+       DictionaryDropped{},
+       Unmet{static_cast<Unmet::Reason>(draw_below(4))}});
 }
 
 }  // namespace
@@ -191,7 +202,7 @@ void codec::randomise(StableState& state) {
 void kv::randomise(LeaseStatus& status) {
   status.ttl = Duration(*rc::gen::arbitrary<Duration::rep>());
   status.remaining = Duration(*rc::gen::arbitrary<Duration::rep>());
-  randomise_all(status.keys, status.more_keys);
+  randomise_all(status.keys, status.more_keys, status.owner, status.owner_name);
 }
 void kv::randomise(ChangeAccess& change) {
   change = generators::any_change();
