@@ -3,7 +3,7 @@ import { escaped } from './bytes.js';
 import { byId, element, messageOf, onSubmit, pair, setChildren, setText } from './dom.js';
 import { grouped } from './format.js';
 import {
-  etcdIdOf, findLease, forgetLeaseList, idOf, LeaseStatuses, listLeases, timeLeft,
+  etcdIdOf, findLease, forgetLeaseList, idOf, LeaseStatuses, listLeases, ownerOf, timeLeft,
 } from './leases.js';
 import { LockTable } from './lock_table.js';
 import { isInQueue } from './locks.js';
@@ -39,7 +39,7 @@ class LeaseView {
   #list = null;
   #page = 0;
   #problem = '';
-  #isRoot = true;
+  #operates = true;
   #readsAll = true;
   /** The selected lease as the route has it. @type {string | null} */
   #selected = null;
@@ -125,7 +125,7 @@ class LeaseView {
   /** @param {AbortSignal} signal */
   async #read(signal) {
     const may = await permissions();
-    this.#isRoot = may.isRoot;
+    this.#operates = may.operates;
     this.#readsAll = may.allowsList('');
     const list = await listLeases();
     if (signal.aborted) return;
@@ -141,6 +141,7 @@ class LeaseView {
     const keys = keySummary(status, this.#readsAll);
     return element('tr', { 'data-id': String(id) },
       element('th', { scope: 'row' }, leaseLink(id)),
+      element('td', { 'data-label': 'owner' }, ownerOf(status) || (status ? '-' : '')),
       element('td', { 'data-label': 'TTL' }, duration(ttlMs)),
       element('td', { 'data-label': 'time left' }, timeLeft(status)),
       element('td', { 'data-label': 'keys', class: 'wraps' }, ...keys));
@@ -149,7 +150,7 @@ class LeaseView {
   #showList() {
     const list = this.#list;
     const ageMs = list && list.lastsMs > OLD_LIST_MS ? performance.now() - list.askedAt : 0;
-    setText(byId('leases-name'), this.#isRoot ? 'Leases' : 'Your leases');
+    setText(byId('leases-name'), this.#operates ? 'Leases' : 'Your leases');
     setText(byId('lease-count'),
       list ? `${list.more ? 'the first ' : ''}${grouped(list.leases.length)}` : '');
     setText(byId('leases-note'),
@@ -174,7 +175,8 @@ class LeaseView {
     setText(byId('lease-title'), `Lease ${escaped(selected)}`);
     setText(byId('lease-state'), id ? this.#explain(status) : "This is not a lease's id.");
     setChildren(byId('lease-facts'), live ? [pair('time left', timeLeft(live)),
-      pair('TTL', duration(live.ttlMs)), pair("id in etcd's API", etcdIdOf(id))] : []);
+      pair('TTL', duration(live.ttlMs)), pair("id in etcd's API", etcdIdOf(id)),
+      ...(live.owner ? [pair('owner', live.owner)] : [])] : []);
     if (status === this.#listed) return;
     this.#listed = status;
     setChildren(byId('lease-keys'),
@@ -186,7 +188,7 @@ class LeaseView {
     if (!status) return this.#problem && `Cannot read the lease: ${this.#problem}.`;
     if (status.state !== 'live') {
       return status.state === 'ended' ? 'This lease has ended, or never existed.'
-        : 'This lease is not among yours. Only its owner and root can look at it.';
+        : 'This lease is not among yours. Only its owner and operators can look at it.';
     }
     const readable = this.#readsAll ? '' : ' that you may read';
     if (status.more) return `It has over 1,000 keys. These are the first ones${readable}:`;

@@ -15,8 +15,8 @@ import { decoded } from './store.js';
  */
 /**
  * A lease is 'foreign' if it is not among the user's own.
- * @typedef {{state: 'live', ttlMs: number, endsAt: number, keys: Bytes[], more: boolean}
- *   | {state: 'ended' | 'foreign'}} LeaseStatus
+ * @typedef {{state: 'live', ttlMs: number, endsAt: number, keys: Bytes[], more: boolean,
+ *   owner: string} | {state: 'ended' | 'foreign'}} LeaseStatus
  */
 
 const MOST_LEASES = 200_000;
@@ -34,11 +34,13 @@ async function readList() {
   let rest = '';
   for await (const chunk of chunksOf(await send('lease', AbortSignal.timeout(LIST_TIMEOUT_MS)))) {
     const text = rest + chunk;
+    let end = 0;
     // JSON.parse() would round the ids.
-    for (const [, id, ttl] of text.matchAll(/\{"id":(\d+),"ttl_ms":(\d+)[^{}]*\}/g)) {
-      leases.push({ id: BigInt(id), ttlMs: Number(ttl) });
+    for (const match of text.matchAll(/\{"id":(\d+),"ttl_ms":(\d+)[,}]/g)) {
+      leases.push({ id: BigInt(match[1]), ttlMs: Number(match[2]) });
+      end = match.index + match[0].length;
     }
-    rest = text.slice(text.lastIndexOf('}') + 1);
+    rest = text.slice(end);
     if (leases.length > MOST_LEASES) break;
   }
   const more = leases.splice(MOST_LEASES).length > 0;
@@ -53,10 +55,10 @@ export function forgetLeaseList() {
   lastList = null;
 }
 
-/** Returns all leases for root, and the own ones for other users. Throws an ApiError. */
+/** Returns the user's leases, or all if it may operate. Throws an ApiError. */
 export async function listLeases() {
-  const { isRoot, user } = await permissions();
-  const reader = `${isRoot} ${user}`;
+  const { operates, user } = await permissions();
+  const reader = `${operates} ${user}`;
   if (lastList?.reader !== reader || performance.now() > lastList.expiresAt) {
     const asked = { reader, answer: readList(), expiresAt: Infinity };
     asked.answer.then(({ lastsMs }) => lastsMs, () => 0).then((lastsMs) => {
@@ -67,6 +69,13 @@ export async function listLeases() {
   return lastList.answer;
 }
 
+/** Returns '' if there is no owner. @param {{owner?: string | null, owner_id?: number}} json */
+export const ownerText = ({ owner, owner_id: id }) =>
+  owner ?? (id ? `removed user with the id ${id}` : '');
+
+/** @param {LeaseStatus} [status] */
+export const ownerOf = (status) => (status?.state === 'live' ? status.owner : '');
+
 /** @param {bigint} id @returns {Promise<LeaseStatus>} */
 async function readStatus(id) {
   const askedAt = performance.now();
@@ -75,7 +84,8 @@ async function readStatus(id) {
     const keys = json.keys.map((/** @type {any} */ key) =>
       decoded(key.key ?? key, key.key_encoding));
     const endsAt = askedAt + json.remaining_ms;
-    return { state: 'live', ttlMs: json.ttl_ms, endsAt, keys, more: json.more };
+    const owner = ownerText(json);
+    return { state: 'live', ttlMs: json.ttl_ms, endsAt, keys, more: json.more, owner };
   } catch (error) {
     if (statusOf(error) === 404) return { state: 'ended' };
     if (statusOf(error) === 403) return { state: 'foreign' };
@@ -123,7 +133,7 @@ export class LeaseStatuses {
   /** @param {bigint} id @param {{seenAt: number, dueAt: number, status?: LeaseStatus}} entry */
   static async #update(id, entry) {
     // The server refuses to tell about another user's lease, and logs the refusal.
-    const own = (await permissions()).isRoot ? null : await listLeases();
+    const own = (await permissions()).operates ? null : await listLeases();
     if (own && !own.leases.some((lease) => lease.id === id)) {
       if (own.askedAt < entry.seenAt) return; // the lease may be newer than the list
       entry.status = { state: entry.status ? 'ended' : 'foreign' };
@@ -187,8 +197,8 @@ export async function findLease(text) {
   const ids = meaningsOf(text);
   if (ids.length > 1) {
     const statuses = new LeaseStatuses();
-    // The statuses of users other than root come from the list, which may be old.
-    if (!(await permissions()).isRoot) forgetLeaseList();
+    // The statuses of users who may not operate come from the list, which may be old.
+    if (!(await permissions()).operates) forgetLeaseList();
     await statuses.refresh(ids, AbortSignal.timeout(LIST_TIMEOUT_MS));
     return ids.find((id) => statuses.get(id)?.state === 'live') ?? ids[0];
   }

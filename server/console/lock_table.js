@@ -2,7 +2,7 @@
 import { escaped, unescaped } from './bytes.js';
 import { byId, element, messageOf, onSubmit, setChildren, setText } from './dom.js';
 import { grouped } from './format.js';
-import { timeLeft } from './leases.js';
+import { ownerOf, timeLeft } from './leases.js';
 import { listLocks, LOCK_PREFIX, nameOf, prefixesFor, readLock } from './locks.js';
 import { permissions } from './permissions.js';
 import { keyElement, leaseLink } from './phrases.js';
@@ -42,8 +42,10 @@ function row(lock, statuses) {
         'The holder is unknown: the queue is too long, or you may read only a part of it.'));
   }
   const [holder, ...waiters] = lock.queue;
+  const owner = ownerOf(statuses.get(holder.lease));
   return element('tr', { 'data-id': lock.folder }, name,
-    element('td', { 'data-label': 'holder' }, 'lease ', leaseLink(holder.lease)),
+    element('td', { 'data-label': 'holder' }, 'lease ', leaseLink(holder.lease),
+      owner && ` of ${owner}`),
     element('td', { 'data-label': 'time left' }, timeLeft(statuses.get(holder.lease))),
     element('td', { 'data-label': 'token' },
       element('a', { href: linkToKey(holder.key) }, String(holder.created))),

@@ -34,8 +34,8 @@ class Permissions {
   constructor({ enabled, user, rights = [], read = [], write = [] }) {
     const all = !enabled || rights.includes('root');
     this.user = user ?? '';
-    this.isRoot = all;
-    this.monitors = all || rights.includes('monitor') || rights.includes('operate');
+    this.operates = all || rights.includes('operate');
+    this.monitors = this.operates || rights.includes('monitor');
     this.read = (all ? [{}] : read).map(rangeOf);
     this.write = (all ? [{}] : write).map(rangeOf);
   }

@@ -3,6 +3,7 @@ import { ask } from './api.js';
 import { escaped, toUrl, unescaped } from './bytes.js';
 import { byId, element, messageOf, onSubmit, setChildren, setText, shareCell } from './dom.js';
 import { amount, grouped } from './format.js';
+import { ownerText } from './leases.js';
 import { permissions } from './permissions.js';
 import { currentRoute, linkTo } from './route.js';
 import { decoded } from './store.js';
@@ -13,6 +14,26 @@ import { decoded } from './store.js';
  * @property {number} keys @property {number} bytes @property {number} [stored_bytes]
  * @property {number} changes @property {number} history_bytes
  */
+
+/**
+ * @typedef {object} Owner
+ * @property {string | null} owner @property {number} owner_id @property {number} bytes
+ * @property {number} leases @property {number | null} leases_limit @property {number} leased_keys
+ * @property {number} sessions @property {number | null} sessions_limit
+ */
+
+/** @param {Owner[]} owners */
+function showOwners(owners) {
+  /** @param {number} used @param {number | null} limit */
+  const of = (used, limit) => grouped(used) + (limit === null ? '' : ` of ${grouped(limit)}`);
+  const total = owners.reduce((sum, { bytes }) => sum + bytes, 0);
+  byId('usage-owners').hidden = owners.length === 0;
+  setChildren(byId('owners'), owners.sort((a, b) => b.bytes - a.bytes).map((each) =>
+    element('tr', {}, element('th', { scope: 'row' }, ownerText(each)), shareCell(each.bytes, total),
+      ...[of(each.leases, each.leases_limit), grouped(each.leased_keys),
+        of(each.sessions, each.sessions_limit), amount(each.bytes)]
+        .map((text) => element('td', {}, text)))));
+}
 
 /** Only users who may monitor get stored sizes. @param {Folder} total */
 const showsStored = (total) => (total.stored_bytes ?? total.bytes) !== total.bytes;
@@ -35,17 +56,23 @@ async function count(signal) {
   const depth = byId('usage-depth', HTMLInputElement).value;
   const target = `usage?prefix=${toUrl(currentRoute().prefix)}&depth=${depth}`;
   setChildren(byId('usage'), []);
+  showOwners([]);
   setText(byId('usage-note'), '');
   setText(byId('usage-state'), 'counting');
   try {
     if (!(await permissions()).allowsList(currentRoute().prefix)) {
       throw new Error('Enter a prefix that you may read.');
     }
-    /** @type {{revision: number, total: Folder, folders: Folder[], omitted: number}} */
-    const { revision, total, folders, omitted } = (await ask(target, { timeoutMs: 30000 })).json;
+    /**
+     * @type {{revision: number, total: Folder, folders: Folder[], omitted: number,
+     *   owners?: Owner[]}}
+     */
+    const { revision, total, folders, omitted, owners = [] } =
+      (await ask(target, { timeoutMs: 30000 })).json;
     if (signal.aborted) return;
     byId('usage-stored').hidden = !showsStored(total);
     setChildren(byId('usage'), [total, ...folders].map((folder) => row(folder, total)));
+    showOwners(owners);
     setText(byId('usage-state'), `at revision ${grouped(revision)}${
       omitted > 0 ? `; ${grouped(omitted)} smaller folders are only in the total` : ''}`);
   } catch (error) {
