@@ -200,6 +200,28 @@ test("shows a user's own leases and readable locks, and asks for no others", asy
   await shows(page, '#lease-title', `Lease ${lease}`);
   await shows(page, '#locks-note', /only some/);
   await shows(page, '#lock-rows tr',
-    /^jobs\/alease 1not yours.*\njobs\/blease 259 min.*\npartThe holder is unk.*$/);
+    /^jobs\/alease 1not yours.*\njobs\/blease 2 of worker59 min.*\npartThe holder is unk.*$/);
+  assert.doesNotMatch(await server.ctl('events'), /refused/);
+});
+
+test('shows an operator the owners of all leases, also after their removal', async (t) => {
+  const server = await startGuardedServer(t);
+  await server.ctl('role', 'set', 'ops', '--operate', '--read', 'app/');
+  const token = await server.ctl('user', 'add', 'ops', '--role', 'ops');
+  await server.ctl('quota', 'set', '--user', 'shop', '--leases', '5');
+  const rootToken = server.token;
+  for (const name of ['job', 'gone']) {
+    server.token = await server.ctl('user', 'add', name);
+    await server.grant('1h');
+    server.token = rootToken;
+  }
+  await server.ctl('user', 'remove', 'gone');
+
+  const page = await openConsole(t, server, '#leases');
+  await signIn(page, { Token: token });
+  await shows(page, '#lease-rows [data-label=owner]', /^job\nremoved user with the id \d+$/);
+  await page.goto(`http://${server.address}/console#usage?prefix=app/`);
+  await shows(page, '#owners tr', /^job50%1.*\nremoved user.*\nshop0%0 of 5.*$/);
+  await assertAccessible(page);
   assert.doesNotMatch(await server.ctl('events'), /refused/);
 });

@@ -25,9 +25,9 @@ std::string what(const SimulationResult& result) {
 // repeated on any machine. Replace these hashes after a change in the behaviour of replicas or of
 // the simulator.
 TEST(Simulation, SeedsHaveRecordedHashes) {
-  constexpr std::array<std::uint64_t, 5> kHashes = {0x1adfbb36f8629c06, 0xb8c9c594a96928f4,
-                                                    0xe80da15b0312022f, 0xba70e8c27a79ea06,
-                                                    0xd04d865e9f263e5e};
+  constexpr std::array<std::uint64_t, 5> kHashes = {0x57bcb35cad095c82, 0x491ea4a711a027a3,
+                                                    0x4b7d88b06539d96d, 0xba70e8c27a79ea06,
+                                                    0x55dd3d97ff4f2ceb};
   for (std::uint64_t seed = 1; seed <= kHashes.size(); ++seed) {
     EXPECT_EQ(simulate(options_of(seed)).hash, kHashes[seed - 1]) << "seed " << seed;
   }

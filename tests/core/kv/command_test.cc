@@ -202,6 +202,11 @@ TEST(LeaseQuery, MatchesGoldenFiles) {
   const LeaseStatus status{.ttl = 30s, .remaining = 20s, .keys = {"a", "b"}, .more_keys = true};
   expect_golden("command", "lease_answer", encode_lease_answer(status));
   expect_golden("command", "lease_answer_unknown", encode_lease_answer(std::nullopt));
+  EXPECT_EQ(decode_lease_answer(codec::released_bytes("command", "lease_answer").at(0)).value(),
+            status);
+  EXPECT_EQ(
+      decode_lease_answer(codec::released_bytes("command", "lease_answer_unknown").at(0)).value(),
+      LeaseAnswer());
 }
 
 TEST(CommandCodec, ResultsMatchGoldenFiles) {
