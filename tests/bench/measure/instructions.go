@@ -13,7 +13,8 @@ const instructionsHelp = `./dev bench instructions [OPTION...] [DIRECTORY...]
 
 Counts the instructions of all servers for one put, with valgrind. 256 clients write through the
 leader on 16 connections. The figure varies by some percent. The options and their defaults are
---size 3, --seconds 20 and --value-bytes 256.
+--size 3, --seconds 20 and --value-bytes 256. With --quotas N, this version has quotas on N
+prefixes, one of which has the keys, and is also compared with itself without them.
 
 Each DIRECTORY has the anchor of another version, with which this one is compared. What the idle
 servers need in the same time is subtracted, since valgrind slows only the puts down. Versions up to
@@ -29,14 +30,21 @@ func instructions() measurement {
 	return measurement{
 		help: instructionsHelp, operands: "[^-].*", part: countInstructions,
 		options: options{"size": {"3", positive}, "seconds": {"20", positive},
-			"value-bytes": {"256", positive}},
+			"value-bytes": {"256", positive}, "quotas": {"0", "[0-9]+"}},
 		run: func(r *run) {
 			own := figures{}.add("", find(r.measure(r.setup), "put"))
 			rows := []figures{own.add("", figures{"title": "this version"})}
-			for _, directory := range r.Operands {
-				other := figures{}.add("", find(r.measure(r.on(directory)), "put"))
+			compare := func(title string, on setup) {
+				other := figures{}.add("", find(r.measure(on), "put"))
 				more := own.number("instructions")/other.number("instructions") - 1
-				rows = append(rows, other.add("", figures{"title": directory, "more": more}))
+				rows = append(rows, other.add("", figures{"title": title, "more": more}))
+			}
+			if r.number("quotas") > 0 {
+				r.Options["quotas"] = "0"
+				compare("this version without quotas", r.setup)
+			}
+			for _, directory := range r.Operands {
+				compare(directory, r.on(directory))
 			}
 			printColumns(instructionsTable, rows)
 		},
@@ -58,6 +66,11 @@ func countInstructions(c *cluster) {
 	c.ServerOptions = append(c.ServerOptions,
 		"--io-threads", "0", "--slow-request", "0s", "--election-timeout", "3s")
 	c.start(c.number("size"))
+	for i := 0; i < c.number("quotas"); i++ {
+		prefix := choose(i == 0, "bench-", fmt.Sprintf("%c%d/", 'a'+i%3, i))
+		must(c.leader().ask("POST", "/quotas/prefix",
+			fmt.Sprintf(`{"prefix":%q,"bytes":1000000000,"keys":1000000}`, prefix)))
+	}
 	put := func(seconds string) figures {
 		return must(runBench(c.anchorctl(strings.Fields("bench put -q -o json --clients 256 " +
 			"--connections 16 --keys 1000 --warmup 0s --endpoints " + c.leader().address +

@@ -77,6 +77,8 @@ func (s *staller) runCase() {
 		s.measure("16 scans, read-only", txn(scans))
 		s.measure("16 scans and a put", txn(scans+`,"success":[`+put+"]"))
 		s.measure("16 reads of the past and a put", txn(`"success":[`+past+","+put+"]"))
+		s.measure("setting a quota", s.curl("/quotas/prefix",
+			"--header", "Content-Type: application/json", "--data", `{"prefix":"key/","keys":1}`))
 	case "delete":
 		s.writeKeys("")
 		must(s.leader.ask("POST", "/lock/held?ttl=10m", ""))
