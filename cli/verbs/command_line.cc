@@ -318,7 +318,9 @@ std::expected<GlobalOptions, NoVerb> CommandLine::global_options(const Verb& ver
   if (const auto taken = global_arguments_.take(); !taken) {
     return std::unexpected(usage_error(kProgram, taken.error().message));
   }
-  if (const auto user = verb.user_to_log_in()) global_.connection_flags["--user"] = *user;
+  const auto user = verb.user_to_log_in();
+  if (user && !global_.connection_flags.emplace("--user", *user).second)
+    return std::unexpected(usage_error(kProgram, "--user may be given only once"));
   if (const auto resolved = resolve_connection(global_, verb.needs_credentials()); !resolved) {
     const Failure& failed = resolved.error();
     return std::unexpected(failed.code == ExitCode::kUsage

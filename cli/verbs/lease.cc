@@ -98,13 +98,14 @@ struct RevokeVerb final : Verb {
 
   // Returns the id of the user whose leases are to end.
   std::expected<std::uint64_t, Failure> confirmed_owner(const Context& context) const {
+    // Only root may read the roles. Others must be denied, and not told that there is no lease.
+    TRY(ask_json(context.client, {.target = "/auth/roles"}));
     const Json owner = TRY(user_id ? ask_for_owner("owner_id", *user_id, context)
                                    : ask_for_owner("owner", user.value_or(""), context));
     if (number_in(owner, "leases") == 0) {
       return std::unexpected(
           Failure{ExitCode::kNotFound, "found no lease of this user; nothing was revoked",
-                  "'anchorctl quota list' shows root who holds leases; a removed user needs "
-                  "--user-id"});
+                  "'anchorctl quota list' shows who holds leases; a removed user needs --user-id"});
     }
     const std::string effect = leases_text(owner) + " of " + owner_text(owner, context);
     // A script that has lost a lease's id may have meant --user as its login, so it needs --yes.

@@ -80,7 +80,11 @@ VerbResult print_usage(const Json& usage, const Context& context) {
     for (auto& row : rows) row.erase(row.begin() + kStoredColumn);
   }
   print_table(rows, context);
-  print_owners(list_in(usage, "owners"), /*follows=*/true, context);
+  Json holders = Json::array();
+  for (const Json& owner : list_in(usage, "owners")) {
+    if (number_in(owner, "leases") + number_in(owner, "sessions") > 0) holders.push_back(owner);
+  }
+  print_owners(holders, /*follows=*/true, context);
   if (const std::uint64_t omitted = number_in(usage, "omitted"); omitted > 0) {
     print_note("smaller folders that are only in the total: " + grouped(omitted), context,
                "raise --limit, or name a prefix");

@@ -17,9 +17,16 @@ std::string owner_text(const Json& object, const Context& context) {
   return id == 0 ? "-" : "(removed user with the id " + std::to_string(id) + ")";
 }
 
+std::expected<Json, Failure> ask_for_quotas(const Context& context, const std::string& target) {
+  auto quotas = ask_json(context.client, {.target = target});
+  if (quotas || quotas.error().code != ExitCode::kNotFound) return quotas;
+  return std::unexpected(Failure{ExitCode::kFailed, "the server knows neither quotas nor owners",
+                                 "upgrade the servers; 'anchorctl status' shows their versions"});
+}
+
 std::expected<Json, Failure> ask_for_owner(const char* field, const Json& value,
                                            const Context& context) {
-  const Json quotas = TRY(ask_json(context.client, {.target = "/quotas"}));
+  const Json quotas = TRY(ask_for_quotas(context));
   for (const Json& owner : list_in(quotas, "owners")) {
     if (owner.contains(field) && owner.at(field) == value) return owner;
   }

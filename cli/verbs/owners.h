@@ -12,6 +12,9 @@ namespace anchor::cli {
 // Names the user in the fields "owner" and "owner_id" of a lease or an owner; "-" if there is none.
 std::string owner_text(const Json& object, const Context& context);
 
+// Asks GET /quotas, with the parameters of `target`.
+std::expected<Json, Failure> ask_for_quotas(const Context& context,
+                                            const std::string& target = "/quotas");
 // Returns what the first owner holds whose field has this value; an empty object if there is none.
 std::expected<Json, Failure> ask_for_owner(const char* field, const Json& value,
                                            const Context& context);

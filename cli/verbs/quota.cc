@@ -111,8 +111,11 @@ struct QuotaVerb : Verb {
   std::expected<Json, Failure> change(Json limits, const Context& context) const {
     if (prefix) io::put_bytes(limits, "prefix", "prefix_encoding", *prefix);
     if (!prefix) limits["user"] = user.value_or("");
-    return change_access(io::HttpMethod::kPost, prefix ? "/quotas/prefix" : "/quotas/user", limits,
-                         context);
+    auto done = change_access(io::HttpMethod::kPost, prefix ? "/quotas/prefix" : "/quotas/user",
+                              limits, context);
+    // What the server lacks may be the route.
+    if (!done && done.error().code == ExitCode::kNotFound) TRY(ask_for_quotas(context));
+    return done;
   }
 
   std::optional<std::string> prefix;
@@ -155,7 +158,7 @@ struct QuotaSetVerb final : QuotaVerb {
     TRY(change(limits, context));
     Target target("/quotas");
     if (prefix) target.add("writers_of", *prefix);
-    auto quotas = ask_json(context.client, {.target = target.text()});
+    auto quotas = ask_for_quotas(context, target.text());
     if (!quotas) {
       quotas.error().cause = "the quota is set, but cannot be shown: " + quotas.error().cause;
       return std::unexpected(quotas.error());
@@ -209,7 +212,7 @@ struct QuotaListVerb final : Verb {
       "quota list", "show the quotas with their use, and who holds leases and sessions",
       "anchorctl quota list                       without operate: those that bind you"};
   VerbResult run(const Context& context) const override {
-    const Json quotas = TRY(ask_json(context.client, {.target = "/quotas"}));
+    const Json quotas = TRY(ask_for_quotas(context));
     if (list_in(quotas, "prefixes").empty() && list_in(quotas, "owners").empty())
       print_note("there are no quotas to show", context);
     return print_quotas(quotas, context);

@@ -272,6 +272,31 @@ kv::Store restored_from(const std::string& file) {
   return keys.to_store(keys.origin().value().settings).value();
 }
 
+TEST(EtcdRestore, QuotasFollowTheirKeys) {
+  kv::Store store;
+  store.apply(kv::ChangeSettings{{{"feature_level", kv::kFeatureLevel}}});
+  for (const std::string prefix : {"a/x/", "b/"}) {
+    store.apply(kv::Put{prefix + "y/key", Bytes::copy_of("value"), {}});
+    store.apply(kv::SetPrefixQuota{.prefix = prefix, .keys = 1});
+  }
+  const std::string file = snapshot_of(store);
+  const auto limited = [&](io::KeySet::Renaming renaming) {
+    const kv::Store copy = imported(file, std::move(renaming)).value();
+    std::string prefixes;
+    for (const auto& quota : copy.quotas().list(copy.access()).of_prefixes)
+      prefixes += quota.prefix + " ";
+    return prefixes;
+  };
+  EXPECT_EQ(limited({}), "a/x/ b/ ");
+  EXPECT_EQ(limited({.strip = "a/", .prefix = "new/"}), "new/x/ ");
+  EXPECT_EQ(limited({.strip = "b/y/", .prefix = "new/"}), "new/ ");
+  EXPECT_EQ(limited({.strip = "b/", .prefix = ""}), "");
+
+  io::KeySet keys({});
+  ASSERT_TRUE(io::read_etcd(io::Bolt::open(file).value(), keys));
+  EXPECT_FALSE(keys.to_store({.feature_level = 7}));
+}
+
 TEST(EtcdRestore, OwnValuesAreCompressedAgainByTheirRules) {
   for (const std::uint64_t on : {1U, 0U}) {
     kv::Store store;

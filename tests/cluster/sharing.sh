@@ -73,7 +73,10 @@ subject='revoking'
 as shop put shop/up 1 --ttl 1h
 as batch put batch/a 1 --lease "$(as batch lease list -o json | jq '.leases[0].id')"
 expect '.*not confirmed; 18 leases with 1 key of batch remain.*' as_root lease revoke --user batch
-expect '.*root.*' as ops lease revoke --user batch --yes
+for user in ops shop; do
+  expect '.*root.*' as "$user" lease revoke --user batch --yes
+done
+expect '.*--user may be given only once.*' as_root --user shop lease revoke 1 --user batch
 expect ".*leaves 18 leases with 1 key.*--user-id [0-9]+'.*" as_root user remove batch
 id=$(anchorctl quota list -o json | jq '.owners[] | select(.owner == null) | .owner_id')
 # A new user of that name has nothing to do with the old one's leases.

@@ -463,6 +463,23 @@ tests:
         eval_time: 19m
         exp_samples: []
 
+  - name: a team runs into its quota, while the few writes of others fail
+    interval: 1m
+    input_series:
+      - *a1_up
+      - *a1_has_leader
+      - *failed_writes
+      - series: anchor_http_requests_total{cluster="a", instance="a1", method="PUT", route="/kv/{key}", code="507"}
+        values: 0+6000x99
+      - series: anchor_quota_refusals_total{cluster="a", instance="a1"}
+        values: 0+6000x99
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 19m
+        exp_samples:
+          - {labels: '{alertname="AnchorWritesFailing", cluster="a"}', value: 1}
+      - *cleared
+
   - name: the CA of all servers expires in 13 days, then in 15
     interval: 1m
     input_series:

@@ -68,11 +68,14 @@ groups:
           runbook: docs/operate/runbooks.md#anchorstatediffers
 
       # `for` exceeds the window of the rate, so that an outage that has ended does not page again.
+      # A job that hammers its quota must not hide the failures of others. A hundredth of its
+      # refusals stays in the divisor, so that noise in two rates cannot fire the alert.
       - alert: AnchorWritesFailing
         expr: |
           (sum by (cluster) (cluster_code:anchor_writes:rate3m{code=~"429|5.."})
             - on (cluster) cluster:anchor_quota_refusals:rate3m)
-            / sum by (cluster) (cluster_code:anchor_writes:rate3m) > 0.05
+            / (sum by (cluster) (cluster_code:anchor_writes:rate3m)
+              - on (cluster) 0.99 * cluster:anchor_quota_refusals:rate3m) > 0.05
           and on (cluster) cluster:anchor_has_leader:max == 1
           unless on (cluster) anchor_check_failed{check="state"} == 1
         for: 5m
