@@ -10,23 +10,24 @@
 #include "io/text/json_bytes.h"
 
 namespace anchor::io {
-namespace {
 
-// Returns the quotas for the keys' new names. It omits those that no imported key is under, and one
-// that would be on all keys, which only the cluster's quota can be.
-std::vector<kv::SetPrefixQuota> renamed(const std::vector<kv::SetPrefixQuota>& quotas,
-                                        const KeySet::Renaming& renaming) {
-  std::vector<kv::SetPrefixQuota> kept;
-  for (kv::SetPrefixQuota quota : quotas) {
-    if (!quota.prefix.starts_with(renaming.strip) && !renaming.strip.starts_with(quota.prefix))
+void KeySet::set_origin(Origin origin) {
+  std::vector<kv::SetPrefixQuota> renamed;
+  for (const kv::SetPrefixQuota& quota : origin.quotas.of_prefixes) {
+    if (!quota.prefix.starts_with(renaming_.strip) && !renaming_.strip.starts_with(quota.prefix))
       continue;
-    quota.prefix.replace(0, renaming.strip.size(), renaming.prefix);
-    if (!quota.prefix.empty() && quota.prefix.size() <= kv::kKeyBytes) kept.push_back(quota);
+    const auto prefix =
+        std::string(quota.prefix).replace(0, renaming_.strip.size(), renaming_.prefix);
+    if (prefix.empty() || prefix.size() > kv::Quotas::kPrefixBytes) {
+      note("left out the quota of " + in_quotes(quota.prefix) +
+           ", because its new prefix would be empty or too long");
+    } else {
+      renamed.push_back({prefix, quota.bytes, quota.keys});
+    }
   }
-  return kept;
+  origin.quotas.of_prefixes = std::move(renamed);
+  origin_ = std::move(origin);
 }
-
-}  // namespace
 
 Result<void> KeySet::add(std::string_view key, std::string_view value,
                          const kv::Item::Fields& fields) {
@@ -159,7 +160,7 @@ Result<kv::Store> KeySet::to_store(kv::Settings settings) const {
   const auto is_older = [](const kv::Settings& of) { return of.feature_level < kv::kLowestLevel; };
   if (origin_ && is_older(origin_->settings) && !is_older(settings)) settings.compression = 0;
   if (origin_ && !origin_->quotas.empty() && !settings.has(kv::Capability::kQuotas))
-    return failure("the source has quotas, which need feature level 8");
+    return failure("the source has quotas, which need level 8; leave out --feature-level");
   return to_store_with_exactly(settings);
 }
 
@@ -195,7 +196,7 @@ Result<kv::Store> KeySet::to_store_with_exactly(const kv::Settings& settings) co
   for (auto at = access_->records().begin(); at.valid(); at.next())
     restorer.add_access_record(at.item());
   if (origin_ && settings.has(kv::Capability::kQuotas)) {
-    kv::QuotaList quotas{renamed(origin_->quotas.of_prefixes, renaming_), origin_->quotas.of_users};
+    kv::QuotaList quotas = origin_->quotas;
     std::erase_if(quotas.of_users, [this](const kv::SetUserQuota& quota) {
       return access_->find_user(quota.user) == nullptr;
     });

@@ -60,7 +60,7 @@ class KeySet {
   // Returns whether a source was a whole database, which has a revision even without keys.
   bool has_database() const { return has_database_; }
   void set_has_database() { has_database_ = true; }
-  void set_origin(Origin origin) { origin_ = std::move(origin); }
+  void set_origin(Origin origin);
   // Call before reading, if the keys are only for to_store(). The values of a cluster that has held
   // them compressed are then compressed again, since their plain size may exceed the memory.
   void allow_compression() { allows_compression_ = true; }

@@ -291,6 +291,8 @@ TEST(EtcdRestore, QuotasFollowTheirKeys) {
   EXPECT_EQ(limited({.strip = "a/", .prefix = "new/"}), "new/x/ ");
   EXPECT_EQ(limited({.strip = "b/y/", .prefix = "new/"}), "new/ ");
   EXPECT_EQ(limited({.strip = "b/", .prefix = ""}), "");
+  const std::string longer(kv::Quotas::kPrefixBytes - 2, 'n');
+  EXPECT_EQ(limited({.strip = "", .prefix = longer}), longer + "b/ ");
 
   io::KeySet keys({});
   ASSERT_TRUE(io::read_etcd(io::Bolt::open(file).value(), keys));

@@ -1,7 +1,6 @@
 #include "core/kv/users/quotas.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "core/base/random.h"
@@ -17,18 +16,19 @@ std::uint64_t hash_of_quota(UserId user, const Quotas::OfUser& quota) {
   return mix64(mix64(mix64(user.value()) ^ quota.leases) ^ quota.sessions);
 }
 
-// No prefix begins with another, so only the last one that is not above the key can fit.
-template <typename List>
-auto quota_of_key(List& quotas, std::string_view key) -> decltype(quotas.data()) {
-  const auto after = std::ranges::upper_bound(quotas, key, {}, &Quotas::OfPrefix::prefix);
-  if (after == quotas.begin() || !key.starts_with(std::prev(after)->prefix)) return nullptr;
-  return &*std::prev(after);
-}
-
 }  // namespace
 
+// No prefix begins with another, so at most one fits: the last that is not above the key.
+bool Quotas::find(std::string_view key) const {
+  if (found_ < of_prefixes_.size() && key.starts_with(of_prefixes_[found_].prefix)) return true;
+  const auto after = std::ranges::upper_bound(of_prefixes_, key, {}, &OfPrefix::prefix);
+  if (after == of_prefixes_.begin()) return false;
+  found_ = static_cast<std::size_t>(after - of_prefixes_.begin()) - 1;
+  return key.starts_with(of_prefixes_[found_].prefix);
+}
+
 const Quotas::OfPrefix* Quotas::of_key(std::string_view key) const {
-  return quota_of_key(of_prefixes_, key);
+  return find(key) ? &of_prefixes_[found_] : nullptr;
 }
 
 const Quotas::OfPrefix* Quotas::overlapping(std::string_view prefix) const {
@@ -61,10 +61,10 @@ void Quotas::set(UserId user, const OfUser& quota) {
 }
 
 void Quotas::replace_key(const ItemRef& before, const ItemRef& after) {
-  OfPrefix* quota = quota_of_key(of_prefixes_, (after ? after : before)->key());
-  if (quota == nullptr) return;
-  if (after) quota->used.add(*after);
-  if (before) quota->used.remove(*before);
+  if (!find((after ? after : before)->key())) return;
+  KeyAmount& used = of_prefixes_[found_].used;
+  if (after) used.add(*after);
+  if (before) used.remove(*before);
 }
 
 void Quotas::drop_keys() {

@@ -112,7 +112,13 @@ class Quotas {
   std::uint64_t recomputed_digest() const;
 
  private:
+  // Returns whether the key has a quota, whose position is then in found_.
+  bool find(std::string_view key) const;
+
   std::vector<OfPrefix> of_prefixes_;
+  // A write is checked and then counted, so the next search tries this first. No result depends on
+  // it.
+  mutable std::size_t found_ = 0;
   std::map<UserId, OfUser> of_users_;
   std::uint64_t digest_ = 0;  // the sum of the quotas' hashes
 };
