@@ -83,28 +83,29 @@ TEST(Lock, RepeatedRequestAsksOnlyForRemainingWait) {
 // lease and "lock/note" have no place in a waiting line.
 io::HttpResponse answer(const io::HttpRequest& request) {
   if (request.target == "/lease/4") {
-    return response(200, R"({"id":4,"ttl_ms":30000,"remaining_ms":20000,"keys":[],"more":false})");
+    return response(200, R"({"id":4,"ttl_ms":30000,"remaining_ms":20000,"keys":[],"more":false,
+                             "owner":"shop","owner_id":2})");
   }
   // The holder of "c" has released it in the meantime.
   if (request.target.starts_with("/lease/")) return error_response(404, "not_found");
   return response(200, R"({"revision":20,"kvs":[
-      {"key":"lock/a/b/0000000000000001","create_revision":9,"lease":9},
-      {"key":"lock/a/b/0000000000000002","create_revision":3,"lease":4},
-      {"key":"lock/a/b/0000000000000003","create_revision":5,"lease":5},
-      {"key":"lock/a/b/0000000000000004","create_revision":2,"lease":0},
-      {"key":"lock/c/0000000000000001","create_revision":7,"lease":7},
-      {"key":"lock/note","create_revision":1,"lease":1}],"count":6,"more":false})");
+      {"key":"lock/a/b/0000000000000001","create_revision":9,"lease":9,"value":""},
+      {"key":"lock/a/b/0000000000000002","create_revision":3,"lease":4,"value":"db1"},
+      {"key":"lock/a/b/0000000000000003","create_revision":5,"lease":5,"value":""},
+      {"key":"lock/a/b/0000000000000004","create_revision":2,"lease":0,"value":""},
+      {"key":"lock/c/0000000000000001","create_revision":7,"lease":7,"value":""},
+      {"key":"lock/note","create_revision":1,"lease":1,"value":""}],"count":6,"more":false})");
 }
 
 TEST(LockList, ShowsHeldLocksWithLeasesAndWaitingClients) {
   FakeNode node(answer);
   const CliResult table = run_cli({"lock", "list", "--endpoints", node.endpoint()}, "");
   EXPECT_EQ(table.out,
-            "NAME  TOKEN  LEASE        TTL  REMAINING  WAITING\n"
-            "a/b       3      4  30,000 ms  20,000 ms        2\n");
+            "NAME  TOKEN  LEASE        TTL  REMAINING  WAITING  OWNER  TEXT\n"
+            "a/b       3      4  30,000 ms  20,000 ms        2  shop   db1\n");
   EXPECT_EQ(run_cli({"lock", "list", "-o", "json", "--endpoints", node.endpoint()}, "").out,
             R"({"locks":[{"name":"a/b","token":3,"lease":4,"ttl_ms":30000,"remaining_ms":20000,)"
-            R"("waiting":2}]})"
+            R"("waiting":2,"owner_id":2,"owner":"shop","text":"db1"}]})"
             "\n");
 }
 

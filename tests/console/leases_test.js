@@ -132,7 +132,7 @@ test('pages 100,000 leases and many locks, and asks only about those it shows', 
   await press(page, 'Next locks');
   await shows(page, '#lock-rows th', '120\n121\n122\n123\n124');
   await press(page, 'Next leases');
-  await shows(page, '#lease-rows tr:last-child > *', /^40\n1 h\nended/);
+  await shows(page, '#lease-rows tr:last-child > *', /^40\n-\n1 h\nended/);
   await follow(page, '40');
   await shows(page, '#lease-state', /has ended/);
   await shows(page, '#leases-page', /^page 2 of 5,000, listed \d+ s ago$/);

@@ -29,7 +29,7 @@ tests:
         series: anchor_peer_match_lag_entries{cluster="a", instance="a1", peer="node2"}
         values: 20000x19 9000x79
     promql_expr_test:
-      - expr: &firing count by (alertname, cluster, instance, peer, name, target) (ALERTS{alertstate="firing"})
+      - expr: &firing count by (alertname, cluster, instance, peer, name, target, limit) (ALERTS{alertstate="firing"})
         eval_time: 19m
         exp_samples:
           - {labels: '{alertname="AnchorServerLagging", cluster="a", peer="node2"}', value: 1}

@@ -143,7 +143,8 @@ TEST(AccessRoutes, LeaseListSkipsAnyNumberOfOtherUsersLeases) {
     EXPECT_FALSE(part->empty());
     body += *part;
   }
-  EXPECT_EQ(nlohmann::json::parse(body).dump(), R"({"leases":[{"id":40000,"ttl_ms":1000}]})");
+  EXPECT_EQ(nlohmann::json::parse(body).dump(),
+            R"({"leases":[{"id":40000,"owner":null,"owner_id":2,"ttl_ms":1000}]})");
 }
 
 }  // namespace

@@ -136,11 +136,13 @@ ApiOperation ApiDocument::read_operation(const std::string& path, const std::str
 
 const ApiOperation* ApiDocument::find(std::string_view method, std::string_view target) const {
   const auto path = target.substr(0, target.find('?'));
-  // The paths are sorted, so this finds "/auth/users/{name}/tokens" before "/auth/users/{name}".
-  const auto found = std::find_if(
-      operations_.rbegin(), operations_.rend(),
-      [&](const ApiOperation& each) { return each.method == method && each.routes(path); });
-  return found == operations_.rend() ? nullptr : &*found;
+  // The longest path wins, such as "/auth/users/{name}/tokens" over "/auth/users/{name}".
+  const ApiOperation* found = nullptr;
+  for (const ApiOperation& each : operations_) {
+    if (each.method != method || !each.routes(path)) continue;
+    if (found == nullptr || each.path.size() > found->path.size()) found = &each;
+  }
+  return found;
 }
 
 Faults ApiDocument::faults_in(const ApiOperation& operation, const HttpAnswer& answer) const {
