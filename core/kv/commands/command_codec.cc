@@ -384,16 +384,24 @@ Result<CommandBody> read_login_renewal(proto::LoginRenewal::Reader from) {
   return read_login(from.getLogIn(), from.getNumber());
 }
 
+Result<CommandBody> read_any_quota(proto::Command::Reader from) {
+  if (from.isSetPrefixQuota()) return read_quota(from.getSetPrefixQuota());
+  return read_quota(from.getSetUserQuota());
+}
+
+AddDictionary read_add_dictionary(proto::Command::Reader from, const Bytes& buffer) {
+  const auto added = from.getAddDictionary();
+  return {added.getNumber(), as_slice(added.getBytes(), buffer)};
+}
+
 Result<CommandBody> read_body(proto::Command::Reader from, const Bytes& buffer) {
   switch (from.which()) {
     case proto::Command::PUT:
       return read_put(from.getPut(), buffer);
     case proto::Command::DELETE:
       return read_delete(from.getDelete());
-    case proto::Command::DELETE_RANGE: {
-      auto range = TRY(read_range(from.getDeleteRange()));
-      return DeleteRange{std::move(range)};
-    }
+    case proto::Command::DELETE_RANGE:
+      return DeleteRange{TRY(read_range(from.getDeleteRange()))};
     case proto::Command::TRANSACTION:
     case proto::Command::EXTENDED_TRANSACTION:
       return read_any_transaction(from, buffer);
@@ -414,9 +422,8 @@ Result<CommandBody> read_body(proto::Command::Reader from, const Bytes& buffer) 
     case proto::Command::REVOKE_LEASES_OF:
       return RevokeLeasesOf{UserId(from.getRevokeLeasesOf())};
     case proto::Command::SET_PREFIX_QUOTA:
-      return read_quota(from.getSetPrefixQuota());
     case proto::Command::SET_USER_QUOTA:
-      return read_quota(from.getSetUserQuota());
+      return read_any_quota(from);
     case proto::Command::EXPIRE_LEASES:
       return read_expire_leases(from.getExpireLeases());
     case proto::Command::OPEN_SESSION:
@@ -440,8 +447,7 @@ Result<CommandBody> read_body(proto::Command::Reader from, const Bytes& buffer) 
     case proto::Command::CHANGE_PREFIXES:
       return read_change_prefixes(from.getChangePrefixes());
     case proto::Command::ADD_DICTIONARY:
-      return AddDictionary{from.getAddDictionary().getNumber(),
-                           as_slice(from.getAddDictionary().getBytes(), buffer)};
+      return read_add_dictionary(from, buffer);
     case proto::Command::DROP_DICTIONARY:
       return DropDictionary{from.getDropDictionary()};
     case proto::Command::RECOMPRESS:

@@ -362,16 +362,19 @@ PutDone read_put_done(proto::CommandResult::PutDone::Reader done) {
           done.hasPrevious() ? read_item(done.getPrevious()) : ItemRef(), LeaseId(done.getLease())};
 }
 
+RangeDeleted read_range_deleted(proto::CommandResult::Reader from) {
+  const auto done = from.getRangeDeleted();
+  return {Revision(done.getRevision()), done.getDeleted()};
+}
+
 Result<CommandResult> read_result(proto::CommandResult::Reader from) {
   switch (from.which()) {
     case proto::CommandResult::PUT_DONE:
       return read_put_done(from.getPutDone());
     case proto::CommandResult::DELETE_DONE:
       return read_delete_done(from.getDeleteDone());
-    case proto::CommandResult::RANGE_DELETED: {
-      const auto done = from.getRangeDeleted();
-      return RangeDeleted{Revision(done.getRevision()), done.getDeleted()};
-    }
+    case proto::CommandResult::RANGE_DELETED:
+      return read_range_deleted(from);
     case proto::CommandResult::TRANSACTION_DONE:
       return read_transaction(from.getTransactionDone());
     case proto::CommandResult::CONDITION_FAILED:

@@ -78,7 +78,9 @@ std::uint64_t Leases::key_count_of(UserId owner) const {
 }
 
 void Leases::count_keys(UserId owner, std::int64_t change) {
-  if ((keys_by_owner_[owner] += change) == 0) keys_by_owner_.erase(owner);
+  auto& count = keys_by_owner_[owner];
+  count += change;
+  if (count == 0) keys_by_owner_.erase(owner);
 }
 
 bool Leases::erase(LeaseId id) {
