@@ -60,6 +60,8 @@ bool may_change(const kv::CommandResult& result) {
          std::holds_alternative<kv::LoggedIn>(result) ||
          std::holds_alternative<kv::LeaseGranted>(result) ||
          std::holds_alternative<kv::LeaseRevoked>(result) ||
+         std::holds_alternative<kv::LeasesRevoked>(result) ||
+         std::holds_alternative<kv::QuotaSet>(result) ||
          std::holds_alternative<kv::LeasesExpired>(result);
 }
 
